@@ -34,7 +34,7 @@ invite() {
         >"$work/log/invite.txt" 2>&1 || { cat "$work/log/invite.txt"; return 1; }
 }
 must 'a third database is invited' invite
-expect 'it has its place in the record' eval 'status db2 | jq -e "any(.members[]; .name == \"db3\")" >/dev/null'
+expect 'it has its place in the record' await 10 eval 'status db2 | jq -e "any(.members[]; .name == \"db3\")" >/dev/null'
 
 # Whoever is on the network, without a token and with guesses.
 garbage() {
@@ -67,7 +67,7 @@ expect 'and are told why' [ "$(cat "$work"/log/join-wit1-*.txt | grep -c 'the to
 reused() { "$LIVE_BIN/pgmesh" member invite --list --control "$work/mesh/db1/state/control.sock" --output json | jq -e --arg a "${ADDRESS[db3]}" \
     '.invitations[0] | .name == "db3" and .state == "taken" and .from == $a and .reused == 5' >/dev/null; }
 expect 'the list tells who came, and how many came after' reused
-expect 'the journal has it' grep -q "event .* invite-reused host ${ADDRESS[wit1]} tried to use the join token of db3, which host ${ADDRESS[db3]} had already used" "$work/mesh/db1/state/journal"
+expect 'the journal has it' await 10 grep -q "event .* invite-reused host ${ADDRESS[wit1]} tried to use the join token of db3, which host ${ADDRESS[db3]} had already used" "$work/mesh/db1/state/journal"
 now=$(clock)
 expect 'writes flow' await 20 acks_after "${WRITER_LOGS[0]}" "$now"
 expect 'nobody failed over' [ "$(term)" = 1 ]

@@ -47,7 +47,7 @@ done
 # The root key is elsewhere: what the member asks for travels by a file.
 must 'wit2 writes what it asks for' "$LIVE_BIN/pgmesh" member rotate wit2 --request "$work/wit2.request" --control "$work/mesh/wit2/state/control.sock"
 must 'it is signed elsewhere' pgmesh_as db1 member rotate wit2 --sign "$work/wit2.request" "${open[@]}"
-expect "the relay's line is signed again with the new key" [ "$(relay_version)" = $((signed + 1)) ]
+expect "the relay's line is signed again with the new key" await 10 eval '[ "$(relay_version)" = $((signed + 1)) ]'
 expect 'it is not signed twice' not pgmesh_as db1 member rotate wit2 --sign "$work/wit2.request" "${open[@]}"
 expect 'the term is the same after all of them' same_term
 expect 'nobody has doubted the primary' not grep -qE '[+]verdict|frozen' "$work"/log/{db1,db2,db3,wit1,wit2}.log

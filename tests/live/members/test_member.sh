@@ -41,7 +41,7 @@ must 'it copies its data and follows' await 60 is_standby db4
 must 'it confirms commits' await 30 whole 3
 must 'a third witness is added' add wit3
 start wit3
-for name in db1 wit1 app db4; do must "$name hears the third witness" await 20 sees_up "$name" wit3; done
+for name in db1 db2 wit1 app db4; do must "$name hears the third witness" await 20 sees_up "$name" wit3; done
 must 'the witness gets a vote' pgmesh_as db2 member vote wit3 on
 must 'the database gets a vote' pgmesh_as db2 member vote db4 on
 must 'seven vote' await 10 votes 7
@@ -65,7 +65,8 @@ gone=db3
 must 'a database is taken out and revoked' pgmesh_as wit1 member remove "$gone" --root-key "$work/mesh/root.key"
 listed() { status wit1 | jq -e --arg n "$1" 'any(.sync.members[], .voters[]; . == $n)' >/dev/null 2>&1; }
 expect 'the record does not name it' not listed "$gone"
-expect 'no lag is shown for it' [ "$(field "$(primary)" ".members[] | select(.name == \"$gone\") | .lag_bytes == null")" = true ]
+has_no_lag() { [ "$(field "$(primary)" ".members[] | select(.name == \"$gone\") | .lag_bytes == null")" = true ]; }
+expect 'no lag is shown for it' await 10 has_no_lag
 deaf() { ! sees_up "$(primary)" "$gone"; }
 expect 'it is not heard any more' await 20 deaf
 stop "$gone" || crash "$gone"

@@ -40,8 +40,8 @@ begin_with_db1 2
 # ---- who is led where --------------------------------------------------------------------------------------------------------
 
 led_to() { [ "$(pgmesh_as app where --format host "${@:2}" | sort | tr '\n' ' ')" = "$1 " ]; } # addresses, options
-expect 'where leads applications to the primary over their network' led_to "${ADDRESS[db1]}"
-expect 'and to all' led_to "${ADDRESS[db1]} ${ADDRESS[db2]} ${ADDRESS[db3]}" --all
+expect 'where leads applications to the primary over their network' await 10 led_to "${ADDRESS[db1]}"
+expect 'and to all' await 10 led_to "${ADDRESS[db1]} ${ADDRESS[db2]} ${ADDRESS[db3]}" --all
 expect 'so does the connection file' await 10 grep -q "^host=${ADDRESS[db1]} " "$work/app/route.conf"
 if command -v pgbouncer >/dev/null; then
     must 'and PgBouncer' logged pooler.txt pooler_start

@@ -39,7 +39,7 @@ new=db2
 must 'he moves the primary' by otto wit2 switchover --to "$new"
 must 'it has moved' await 20 primary_is "$new"
 reason() { "$LIVE_BIN/pgmesh" history --config "$work/mesh/$1/node.conf" --output json | jq -e '.history[-1].reason == "planned switchover, ordered by otto"' >/dev/null; }
-expect 'history names him, wherever it is asked' reason wit1
+expect 'history names him, wherever it is asked' await 10 reason wit1
 expect 'he changes no durability' exits 5 by otto db3 durability strict
 expect 'he removes nobody' exits 5 by otto db3 member remove wit2
 must 'the cluster is whole' await 60 whole 2
@@ -88,7 +88,7 @@ expect 'nobody was promoted' [ "$(field wit1 .term)" = "$term" ]
 must 'two admins do' by anna "$left" approve "$(waits "$left")"
 must 'it serves' await 30 primary_is "$left"
 why() { "$LIVE_BIN/pgmesh" why --config "$work/mesh/wit1/node.conf" --output json | jq -e "$1" >/dev/null; }
-expect 'why names both, and both signatures hold' why '.order | .operator == "operator" and .approved_by == "anna" and .allow_data_loss and .valid'
+expect 'why names both, and both signatures hold' await 10 why '.order | .operator == "operator" and .approved_by == "anna" and .allow_data_loss and .valid'
 expect 'the certificate is valid' why .valid
 start "${gone[@]}"
 must 'the others come back' await 90 whole 2

@@ -85,7 +85,7 @@ mv "$work/new" "$work/mesh/wit2"
 start wit2
 must 'which is up' await 30 eval '[ "$(field db1 ".members[] | select(.name == \"wit2\") | .state")" = up ]'
 must 'and takes over its vote' signed db1 member replace wit2
-expect 'the new member can compact the roster' signed wit2 root compact
+expect 'the new member can compact the roster' await 20 signed wit2 root compact
 expect "and renew an operator's key" signed wit2 operator renew operator --no-passphrase --out "$work/renewed.key"
 has_history() { pgmesh_as wit2 history --output json | jq -e 'any(.history[]; .kind == "re-formed")' >/dev/null; }
 expect 'its history begins before it joined' await 10 has_history

@@ -111,7 +111,7 @@ expect 'every acknowledged row is there, one primary at a time' nothing_lost new
 
 must 'a removal succeeds' logged remove.txt at db1 pgmesh member remove wit1 "${keys[@]}" </dev/null
 expect 'after a warning' grep -q 'this reduces fault tolerance' "$work/log/remove.txt"
-expect 'and the status says so afterwards' eval 'grep -q "no fault tolerance: with 2 voters" <(at db1 pgmesh status)'
+expect 'and the status says so afterwards' await 10 eval 'grep -q "no fault tolerance: with 2 voters" <(at db1 pgmesh status)'
 
 # docs/runbooks/lost-key.md, on a host that has never had an operator key. Nobody types a passphrase here.
 at new2 mkdir orders

@@ -87,6 +87,7 @@ printf '\377' | dd of="$store" bs=1 seek=$((size / 2)) conv=notrunc 2>/dev/null
 start wit1
 no_vote() { status "$1" | jq -e --arg n wit1 '.members[] | select(.name == $n) | .vote == false' >/dev/null 2>&1; }
 must 'a witness with a damaged store does not vote, and the others know' await 10 no_vote db1
+must 'so does the member that takes the command' await 10 no_vote app
 expect 'writes flow' await 5 writes_flow
 must 'it is readmitted by an operator' pgmesh_as app readmit wit1
 votes() { status db1 | jq -e '.members[] | select(.name == "wit1") | .vote' >/dev/null 2>&1; }

@@ -44,6 +44,7 @@ expect 'the thousand stay' both_have 1000
 
 has_parameters() { [ "$(sql "$1" "SELECT count(*) FROM pg_file_settings WHERE name ^@ 'app.p'" 2>/dev/null)" = "$2" ]; } # name, count
 shown() { pgmesh_as "$other" show --output json | jq -r "$1"; }
+shows() { [ "$(shown "$1")" = "$2" ]; } # jq expression, value
 must 'a few parameters are set' run set app.p{1..9}=0
 expect 'they stay in the roster' [ "$(shown '[.parameters[].listed] | any')" = false ]
 expect 'too many parameters are refused' not run set app.p{1..5000}=1
@@ -54,7 +55,7 @@ expect 'the few are back' [ "$(shown '[.parameters[].value] | add')" = 000000000
 must '500 parameters are set' run set app.p{1..499}="it's" Work_Mem=7MB
 expect 'and are in effect' has_parameters "$other" 499
 expect 'with their values' [ "$(sql "$was" "SELECT current_setting('app.p1') || current_setting('work_mem')")" = "it's7MB" ]
-expect 'and shown' [ "$(shown '[.parameters[] | select(all(.hosts[]; .state == "in force"))] | length')" = 500 ]
+expect 'and shown' await 10 shows '[.parameters[] | select(all(.hosts[]; .state == "in force"))] | length' 500
 expect 'one more is refused' not run set jit=off
 expect 'with the same number' said 'limit is 500'
 expect 'a backup can still be scheduled' run backup schedule full --cron '0 2 * * sun' --command true
@@ -89,7 +90,7 @@ expect 'with those rules' has_rules "$other" 999
 
 must 'a second admin is added' run operator add anna --role admin --out "$work/anna.key" --no-passphrase --root-key "$work/mesh/root.key"
 expect 'among many parameters, a command still needs two admins' not run set app.p{1..88}=1 archive_cleanup_command=true
-expect 'and only that waits' [ "$(shown '"\(.waiting[].name) \([.parameters[] | select(.listed)] | length)"')" = 'archive_cleanup_command 88' ]
+expect 'and only that waits' await 10 shows '"\(.waiting[].name) \([.parameters[] | select(.listed)] | length)"' 'archive_cleanup_command 88'
 expect 'two admins add a rule' approved hba add "$guest"
 expect 'the second one saw the difference' said "^+ $guest"
 expect 'both servers have it' both_have 1000

@@ -8,7 +8,7 @@ three_databases
 live_cluster
 await 30 settled 2
 writer_start app --every-ms 20
-pending() { status wit1 | jq -e '[.members[] | select(.pending_restart)] | length == 3' >/dev/null; }
+pending() { status "$1" | jq -e '[.members[] | select(.pending_restart)] | length == 3' >/dev/null; }
 none_pending() { status wit1 | jq -e '[.members[] | select(.pending_restart)] | length == 0' >/dev/null; }
 told() { "$LIVE_BIN/pgmesh" status --control "$work/mesh/$1/state/control.sock" 2>&1 | grep -q "$2"; }
 before=$(term)
@@ -18,7 +18,8 @@ for name in db1 db2 db3; do
     sql "$name" 'ALTER SYSTEM SET max_locks_per_transaction = 128' >/dev/null
     sql "$name" 'SELECT pg_reload_conf()' >/dev/null
 done
-must 'the witness tells that a restart is pending everywhere' await 30 pending
+must 'the witness tells that a restart is pending everywhere' await 30 pending wit1
+must 'the primary and the observer know it too' await 30 eval 'pending "$was" && pending app'
 expect 'and for what' told wit1 'restarted to apply the new value of max_locks_per_transaction'
 since=$(clock)
 must 'all are restarted in turn' logged restart.txt pgmesh_as app restart --pending --yes

@@ -19,12 +19,13 @@ says() { [ "$(grep -c -- "$2" "$work/log/$1.log" || :)" -gt "${3:-0}" ]; } # nam
 conf_of() { echo "$work/mesh/$1/node.conf"; }
 add_line() { cp "$(conf_of "$1")" "$work/good.conf" && echo "$2" >>"$(conf_of "$1")"; }
 restore() { cat "$work/good.conf" >"$(conf_of "$1")"; }
+is_back() { [ "$(field "$1" .self)" = "$1" ] && whole 1; } # name
 
 for name in wit1 app; do
     process=${PID[$name]}
     kill -HUP "$process"
     must "$name begins anew" await 10 says "$name" ' reload '
-    must 'and the cluster is whole' await 30 whole 1
+    must 'and the cluster is whole' await 30 is_back "$name"
     expect 'as the same process' kill -0 "$process"
     add_line "$name" 'leese = 1s'
     kill -HUP "$process"
@@ -34,7 +35,7 @@ for name in wit1 app; do
     begun=$(grep -c ' reload ' "$work/log/$name.log")
     kill -HUP "$process"
     must 'it begins anew once that is mended' await 10 says "$name" ' reload ' "$begun"
-    must 'and the cluster is whole again' await 30 whole 1
+    must 'and the cluster is whole again' await 30 is_back "$name"
 done
 stop wit1 || not_ok 'a witness that began anew stops in order'
 start wit1

@@ -34,11 +34,11 @@ fail_over() { # what was done, primary, standby, statements
 fail_over 'logins are taken away' db1 db2 \
     "ALTER ROLE pgmesh NOLOGIN; ALTER ROLE pgmesh_replication NOLOGIN; ALTER ROLE pgmesh_observer NOLOGIN PASSWORD 'new'"
 expect 'the log says that a changed password was put back' \
-    grep -q 'role_repaired.*pgmesh_observer .*put back: LOGIN, the password in pg.pass$' "$work"/log/db?.log
+    await 10 grep -q 'role_repaired.*pgmesh_observer .*put back: LOGIN, the password in pg.pass$' "$work"/log/db?.log
 
 roles=pgmesh_replication,pgmesh_rewind
 fail_over 'roles are dropped' db2 db1 "DROP OWNED BY $roles; DROP ROLE $roles"
-expect 'the log says that they were created again' grep -q 'role_repaired.*pgmesh_rewind was missing' "$work"/log/db?.log
+expect 'the log says that they were created again' await 10 grep -q 'role_repaired.*pgmesh_rewind was missing' "$work"/log/db?.log
 
 logs_in() { # server, password file
     in_net db1 "$PG_BIN/psql" -XAtwc 'SELECT 1' "host=${ADDRESS[$1]} dbname=postgres user=pgmesh_rewind passfile=$work/$2" >/dev/null 2>&1

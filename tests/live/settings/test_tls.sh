@@ -68,6 +68,7 @@ expect 'and that is said' grep -q 'with pg_tls = verify-full.*certificate verify
 expect 'the standby goes on' is_standby db2
 cat "$work/plain.conf" >"$work/mesh/db2/node.conf"
 must 'all get certificates' reload_all
+for name in "${databases[@]}"; do must "$name shows its certificate" await 30 shows_its_new_one "$name"; done
 for name in "${databases[@]}"; do set_options "$name" "${checked[@]}"; done
 expect 'a certificate without the address is refused' not reload db1
 expect 'with the setting that is missing' grep -q 'pg_tls_names = %m.example.org' "$work/log/answer.txt"
@@ -77,7 +78,7 @@ for name in "${databases[@]}"; do # the primary demands it first: the others use
     must 'and all are in place' await 30 whole 2
 done
 expect 'replication uses TLS' await 20 all_use_tls
-expect 'and is checked' eval 'sql db2 "SELECT conninfo FROM pg_stat_wal_receiver" | grep -q "sslmode=verify-full"'
+expect 'and is checked' await 20 eval 'sql db2 "SELECT conninfo FROM pg_stat_wal_receiver" | grep -q "sslmode=verify-full"'
 expect 'our roles are refused without TLS' not login pgmesh_rewind disable
 expect 'and that by pg_hba' grep -q 'no encryption' "$work/log/login.txt"
 expect 'with TLS they log in' login pgmesh_rewind require
@@ -133,7 +134,7 @@ expect 'one that ends soon is told' await 30 warned
 certificate db1 ours 365
 expect 'until it is renewed' await 30 not warned
 expect 'a key that PostgreSQL refuses is reported' await 30 says 'db3: PostgreSQL would not start again' pgmesh_as wit1 status
-expect 'with the reason' grep -q 'configuration_refused.*has group or world access' "$work/log/db3.log"
+expect 'with the reason' await 20 grep -q 'configuration_refused.*has group or world access' "$work/log/db3.log"
 expect 'and does not count as renewed' [ "$(count_renewals)" = "$renewals" ]
 chmod 600 "$tls/db3.key"
 expect 'a restart right after the correction is not refused' logged restart.txt pgmesh_as app restart db3 --yes

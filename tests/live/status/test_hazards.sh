@@ -67,7 +67,7 @@ sql db1 'DO $$ BEGIN FOR i IN 1..30000 LOOP PERFORM txid_current(); COMMIT; END 
 must 'PostgreSQL refuses writes' not logged insert.txt sql db1 'INSERT INTO big VALUES (2)'
 expect "status gives PostgreSQL's message" await 20 says 'database is not accepting commands' pgmesh_as wit1 status
 expect 'and does not say healthy' [ "$(status wit1 | jq .healthy)" = false ]
-expect 'the page says the same' eval 'in_net wit1 curl -s "http://${ADDRESS[wit1]}:8008/overview" | grep "db1 refuses to write" | grep "Writes fail" >/dev/null'
+expect 'the page says the same' await 10 eval 'in_net wit1 curl -s "http://${ADDRESS[wit1]}:8008/overview" | grep "db1 refuses to write" | grep "Writes fail" >/dev/null'
 expect 'the metric shows it' await 10 finding_is db1 cannot_write 1
 expect 'the log does not blame the connections' not grep -q postgres_refuses "$work/log/db1.log"
 sql db1 "ROLLBACK PREPARED 'forgotten'" 2>/dev/null

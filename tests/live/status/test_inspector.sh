@@ -163,7 +163,9 @@ interrupted() {
 expect 'drill: one that is interrupted goes back first' interrupted
 expect 'drill: so the primary is where it was' primary_is db2
 say "drill: $(jq -c '[.legs[] | [.from, .to, .ordered_ms, .outages[0].outage_ms, .ready_again_ms]]' "$work/log/drill.json")"
+copied=$(copies db3)
 must 'reinit' pgmesh_as app reinit db3
+must 'db3 is cloned' await 90 copied_since db3 "$copied"
 must 'db3 is back' await 60 whole 2
 
 # ---- a primary that serves, and no commit returns

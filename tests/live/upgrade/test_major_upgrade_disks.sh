@@ -84,8 +84,8 @@ must 'all serve again' await 90 whole 1
 kill "$asked" 2>/dev/null || :
 wait "$asked" 2>/dev/null || :
 expect 'with the version of before' all_run "$old"
-expect 'what was made is gone' [ ! -e "$work/db1/data/pgsql_tmp.pgmesh.new" ]
-expect '... from the tablespace, too' [ "$(versions_in db1)" = "$old" ]
+expect 'what was made is gone' await 20 [ ! -e "$work/db1/data/pgsql_tmp.pgmesh.new" ]
+expect '... from the tablespace, too' await 20 eval '[ "$(versions_in db1)" = "$old" ]'
 
 # ---- linked ------------------------------------------------------------------------------------------------------------
 
@@ -105,7 +105,7 @@ expect 'the tablespace is there' [ "$(sql db1 'SELECT count(*) FROM far' app)" =
 must 'a switchover works' pgmesh_as db2 switchover --to db2 >/dev/null
 must 'the former primary follows' await 60 whole 1
 expect 'its files of before are gone' await 30 eval '[ ! -e "$work/db1/data/pgsql_tmp.pgmesh.old" ] && [ "$(versions_in db1)" = "$new" ]'
-expect '... with their WAL' [ "$(ls "$work/db1/wal")" = "$(basename "$(readlink "$work/db1/data/pg_wal")")" ]
+expect '... with their WAL' await 20 eval '[ "$(ls "$work/db1/wal")" = "$(basename "$(readlink "$work/db1/data/pg_wal")")" ]'
 expect '... and those of now are not' [ "$(sql db1 'SELECT count(*) FROM far' app)" = 1000 ]
 writers_stop || not_ok 'the writer ends'
 expect 'every acknowledged row is there' nothing_lost "$(primary)"

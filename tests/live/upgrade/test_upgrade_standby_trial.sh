@@ -37,7 +37,7 @@ mv "$work/db2/data" "$work/db2/volume"
 mkdir "$work/db2/data"
 mount --bind "$work/db2/volume" "$work/db2/data"
 start db2
-must 'the standby streams from a mount point' await 60 whole 1
+must 'the standby streams from a mount point' await 60 settled 1
 expect 'then no rollback is promised' eval '! upgrade --dry-run --link && said "db2 could not keep the old data"'
 expect 'but one can do without it' upgrade --dry-run --link --no-rollback
 exit "$failed"

@@ -40,7 +40,7 @@ expect '... and has the same rows' await 20 is_intact
 
 must 'the upgrade is rolled back' upgrade --back --confirm live
 must 'both run PostgreSQL 17' await 120 both_run 17
-expect 'the unarchived WAL from before the upgrade was saved' has_saved "pg_wal/$segment"
+expect 'the unarchived WAL from before the upgrade was saved' await 30 has_saved "pg_wal/$segment"
 
 sql db1 'ALTER DATABASE app RESET event_triggers'
 as_postgres sh -c 'mkdir -p "$1" && echo audit >"$1/audit.log"' sh "$work/db1/data/log"
@@ -49,5 +49,5 @@ must 'it is upgraded with --link' upgrade --to 18 --link --no-rollback
 must 'both run PostgreSQL 18 again' await 120 both_run 18
 expect 'the standby is relinked' grep -q "kept this standby's table files" "$work/log/db2.log"
 expect '... and has the same rows' await 20 is_intact
-expect 'the unarchived WAL was saved' has_saved "pg_wal/$segment"
-expect 'the log was saved' has_saved log/audit.log
+expect 'the unarchived WAL was saved' await 30 has_saved "pg_wal/$segment"
+expect 'the log was saved' await 30 has_saved log/audit.log

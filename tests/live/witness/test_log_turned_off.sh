@@ -20,7 +20,7 @@ start wit1 "$standby"
 must 'the standby asks for an operator' await 60 grep -q '+operator-needed' "$work/log/$standby.log"
 expect 'it names the option' grep -q '+operator-needed.*wit1 with keep_wal on' "$work/log/$standby.log"
 expect 'and suggests no loss' not grep -q 'allow-data-loss' "$work/log/$standby.log"
-expect 'the status names it too' says 'turn it on again' pgmesh_as "$standby" status
+expect 'the status names it too' await 20 says 'turn it on again' pgmesh_as "$standby" status
 
 crash wit1
 cp "$work/keeping.conf" "$conf"

@@ -93,5 +93,5 @@ must 'without the gap, the new cluster becomes whole' await 120 is_protected
 prove
 expect 'it archives what only the log had' is_archived "$only_logged"
 for file in "$store"/*.history; do
-    expect "the archive's ${file##*/} is as PostgreSQL wrote it" cmp "$file" "$archive/${file##*/}"
+    expect "the archive's ${file##*/} is as PostgreSQL wrote it" await 30 cmp "$file" "$archive/${file##*/}"
 done

@@ -52,7 +52,8 @@ plug "$standby"
 start wit1 "$standby"
 must 'the standby takes over' await 60 primary_is "$standby"
 must 'it has every acknowledged row' has_every_row "$standby"
-expect 'the failover is called proven' [ "$(pgmesh_as "$standby" history --output json | jq '.history | max_by(.term).nothing_lost_proven')" = true ]
+is_proven() { [ "$(pgmesh_as "$standby" history --output json | jq '.history | max_by(.term).nothing_lost_proven')" = true ]; }
+expect 'the failover is called proven' await 10 is_proven
 expect 'strict mode acknowledges nothing that only this server could replay' never 3 acks_after "${WRITER_LOGS[0]}" "$last_start_us"
 
 start "$leader"
