@@ -17,6 +17,7 @@
 #include "mesh/io/system/mutex.h"
 #include "mesh/io/system/process.h"
 #include "mesh/io/system/reexec.h"
+#include "mesh/io/util/clock.h"
 #include "node/agent_address.h"
 #include "node/agent_reload.h"
 #include "node/guard/guard.h"
@@ -34,6 +35,7 @@
 
 enum { DEPART_MS = 25000 };
 enum { RELEASE_MS = 300, STOP_TICK_MS = 20, STOP_MS = 60000, LEAVE_MS = 1000, HOOK_TICK_MS = 50 };
+enum { LOAD_MS = 5000 }; /* for PostgreSQL to load the settings of a reload, which it cannot do in every state */
 
 struct agent {
     struct folder *folder;
@@ -392,6 +394,16 @@ static void guard_lost(struct agent *a)
     _exit(1);
 }
 
+/* A reload ends when PostgreSQL has loaded the new settings, so that the next command knows what requires a restart.
+ * Returns false if that is still to come. */
+static bool confirm_reload(struct agent *a, long long began_ms)
+{
+    if (a->hand && hand_is_loading_settings(a->hand) && clock_ms() - began_ms < LOAD_MS)
+        return false;
+    agent_reload_tell(&a->folder->config, NULL);
+    return true;
+}
+
 static void *watch(void *arg)
 {
     struct agent *a = arg;
@@ -399,8 +411,10 @@ static void *watch(void *arg)
     struct pollfd p[3] = {{.fd = a->signals, .events = POLLIN},
                           {.fd = a->guard, .events = POLLIN},
                           {.fd = a->reload.answered, .events = POLLIN}};
-    for (;;) {
-        if (poll(p, 3, a->leaves ? HOOK_TICK_MS : -1) < 0)
+    long long began_ms = clock_ms();
+    for (bool is_answered = false;;) {
+        is_answered = is_answered || confirm_reload(a, began_ms);
+        if (poll(p, 3, a->leaves || !is_answered ? HOOK_TICK_MS : -1) < 0)
             continue;
         if (p[1].revents)
             guard_lost(a);
@@ -412,6 +426,7 @@ static void *watch(void *arg)
             continue;
         if (signal.ssi_signo != SIGHUP)
             break;
+        is_answered = true; /* A late answer would be taken for that of this reload. */
         agent_reload_ask(&a->reload);
     }
     stop_in_order(a);
@@ -554,7 +569,6 @@ int agent_run(struct folder *f, const char *config_path)
     pthread_t watcher;
     if (pthread_create(&watcher, NULL, watch, &a) != 0)
         return 1;
-    agent_reload_tell(&f->config, NULL);
     enum loop_end end = loop_run(loop);
     /* Whatever ended it: PostgreSQL lives on under the guard's deadline, unless it was stopped on the way. */
     if (a.leads && hand_is_down(a.hand))

@@ -138,6 +138,11 @@ bool hand_runs(struct hand *h)
     return false;
 }
 
+bool hand_is_loading_settings(struct hand *h)
+{
+    return hand_runs(h) && hand_sample(h).verified_us == 0;
+}
+
 bool hand_is_down(struct hand *h)
 {
     pthread_mutex_lock(&h->lock);
@@ -369,6 +374,7 @@ struct hand *hand_open(const struct hand_setup *setup, struct problem *err)
         pg_data_resume(h);
         pg_datadir_check_volume(h);
         pg_process_find(h);
+        pg_parameters_resume(h);
         pg_tls_watch_resume(h);
         pg_follow_resume(h);
         h->sample.installed = pg_install_all(h->config->bin_dir);

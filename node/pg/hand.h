@@ -45,6 +45,8 @@ void hand_lease(struct hand *h, instant until, uint64_t term);
 
 /* Does a PostgreSQL run, or come up, on our directory?  One that an earlier agent started is seen from the start. */
 bool hand_runs(struct hand *h);
+/* Tells whether the sample still lacks what this agent's settings have done to the running server. */
+bool hand_is_loading_settings(struct hand *h);
 
 /* An orderly end: PostgreSQL is stopped as by GOAL_SHUTDOWN whatever the goal was.  hand_is_down() then tells when every
  * process is gone. */

@@ -65,6 +65,14 @@ void pg_parameters_open(struct hand *h, const struct parameters *asked)
     atomic_store(&p->news, p->asked.n + p->taken.n > 0);
 }
 
+void pg_parameters_resume(struct hand *h)
+{
+    if (h->postmaster == 0)
+        return;
+    h->parameters.told_us = INT64_MAX;
+    atomic_store(&h->parameters.news, true);
+}
+
 void pg_parameters_ask(struct hand *h, const struct parameters *asked)
 {
     struct pg_parameters *p = &h->parameters;

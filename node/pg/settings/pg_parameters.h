@@ -20,6 +20,8 @@ struct pg_config_state;
 
 /* Loads the parameters that were accepted before, when the agent starts. */
 void pg_parameters_open(struct hand *h, const struct parameters *asked);
+/* A server that is found running may have older settings than node.conf, so they are tried and loaded before any is reported. */
+void pg_parameters_resume(struct hand *h);
 /* Stores the requested cluster-wide parameters, and schedules a dry run if needed.  The event loop calls this. */
 void pg_parameters_ask(struct hand *h, const struct parameters *asked);
 /* Tells whether new parameters, or rejected ones after a pause, are due for a dry run. */

@@ -14,9 +14,13 @@ told() { "$LIVE_BIN/pgmesh" status --control "$work/mesh/$1/state/control.sock" 
 before=$(term)
 was=$(primary)
 
-for name in db1 db2 db3; do
-    sql "$name" 'ALTER SYSTEM SET max_locks_per_transaction = 128' >/dev/null
-    sql "$name" 'SELECT pg_reload_conf()' >/dev/null
+sql db3 'ALTER SYSTEM SET max_locks_per_transaction = 128' >/dev/null
+sql db3 'SELECT pg_reload_conf()' >/dev/null
+for name in db1 db2; do
+    echo 'pg.max_locks_per_transaction = 128' >>"$work/mesh/$name/node.conf"
+    must "$name is reloaded" "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of "$name")"
+    expect '... and then knows that a restart is pending' [ "$(field "$name" .server.pending_restart)" = true ]
+    must '... and all is whole' await 60 whole 2
 done
 must 'the witness tells that a restart is pending everywhere' await 30 pending wit1
 must 'the primary and the observer know it too' await 30 eval 'pending "$was" && pending app'
