@@ -16,6 +16,7 @@
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
 #include "node/pg/state/hand_state.h"
+#include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_record.h"
 
 enum { KILL_WAIT_MS = 5000 };
@@ -109,8 +110,6 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
 static bool drop_unused_rules(struct pg_restore_job *r)
 {
     static const char NO_RULES[] = "# The former rules were not in use, and are in pg_hba.conf.unused.\n";
-    /* Every release has written these words above the rules that it took from that file. */
-    static const char IN_USE[] = "the adopted directory's pg_hba.conf\n";
     char generated[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
     const char *fresh = r->copy.fresh;
     struct problem why = {0};
@@ -121,11 +120,17 @@ static bool drop_unused_rules(struct pg_restore_job *r)
 
     hand_files_as_postgres(r->h, true);
     char *text = file_read(generated, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
-    bool is_unused = text != NULL && strstr(text, IN_USE) == NULL && access(rules, F_OK) == 0;
+    char *own = file_read(rules, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
+    bool is_unused = text != NULL && own != NULL && pg_config_ignores_rules(text, own);
     bool ok = !is_unused || (file_rename(rules, unused, &why) &&
                              file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, &why));
     hand_files_as_postgres(r->h, false);
     free(text);
+    free(own);
+
+    if (ok && is_unused)
+        log_event(LOG_LEVEL_INFO, "pg_hba-ignored",
+                  "the lost cluster did not read its pg_hba.conf, so that file is now pg_hba.conf.unused");
     return ok || pg_restore_fail(r, "%s", why.fact);
 }
 

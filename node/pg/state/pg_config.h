@@ -132,6 +132,8 @@ bool pg_config_archives(const struct config *c, const struct pg_config_state *s)
 /* The text of pgmesh_hba.conf; `adopted`: the lines of the directory's own pg_hba.conf, or NULL; `decodes`: members copy logical slots. */
 size_t pg_config_hba(char *out, size_t size, const struct config *c, const struct hand_member *members,
                      size_t n_members, const char *adopted, bool decodes);
+/* Tells whether the server with this pgmesh_hba.conf did without `rules`, the pg_hba.conf in its data directory. */
+bool pg_config_ignores_rules(const char *generated, const char *rules);
 /* The text of pgmesh_ident.conf: the agent's user may be pgmesh's roles, and so may the members' certificates.  `own`: the common name
  * of pg_tls_cert, or "". */
 size_t pg_config_ident(char *out, size_t size, const struct config *c, const struct hand_member *members,

@@ -101,6 +101,16 @@ size_t pg_config_hba(char *out, size_t size, const struct config *c, const struc
     return text_length(&t);
 }
 
+bool pg_config_ignores_rules(const char *generated, const char *rules)
+{
+    /* Every release has written these words above the rules that it took from files. */
+    static const char HEADING[] = "the adopted directory's pg_hba.conf\n";
+    /* Those may all be from pg_hba_file.  That can be a copy of `rules`, but then it has the last of initdb's too. */
+    static const char INITDBS[] = "\nhost    replication     all             ::1/128                 scram-sha-256\n";
+
+    return strstr(generated, HEADING) == NULL || (strstr(rules, INITDBS) && !strstr(generated, INITDBS));
+}
+
 /* Maps a certificate name to our roles.  A name is skipped if it begins with a slash, which PostgreSQL would
  * read as a regular expression, or if it would break the quoting. */
 static void put_certificate(struct text *t, const char *name)

@@ -11,7 +11,10 @@ member wit1 witness lux
 pgbackrest_configure db1 db2
 archived() { [ "$(sql "$(primary)" "SELECT last_archived_wal >= '$1' FROM pg_stat_archiver")" = t ]; }
 
-live_cluster "${with_pgbackrest[@]}"
+echo 'host app clerk 10.1.0.0/16 scram-sha-256' >"$work/rules.conf"
+own_rules=(--set "pg_hba_file=$work/rules.conf")
+
+live_cluster "${with_pgbackrest[@]}" "${own_rules[@]}"
 must 'db1 is the primary' await 30 eval 'primary_is db1 || pgmesh_as db1 switchover --to db1 >/dev/null'
 must 'the stanza is made' backrest stanza-create
 must 'a backup is made' backrest backup
@@ -34,7 +37,7 @@ rules=$(list_rules db2)
 must 'everything is stopped' stop db1 db2 wit1
 
 mv "$work/mesh" "$work/mesh.before"
-must 'a new mesh is made' live_init --bootstrap restore --to "$moment" --primary db1 "${with_pgbackrest[@]}" \
+must 'a new mesh is made' live_init --bootstrap restore --to "$moment" --primary db1 "${with_pgbackrest[@]}" "${own_rules[@]}" \
     --from='pgbackrest --stanza=orders --pg1-path=%d --type=time "--target=%t" restore'
 start_all
 must 'it serves, and the other one follows' await 120 whole 1

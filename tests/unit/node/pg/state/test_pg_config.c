@@ -363,6 +363,28 @@ START_TEST(hba_lines_come_in_order)
 }
 END_TEST
 
+#define INITDB_RULES \
+    "local all all peer\nhost    replication     all             ::1/128                 scram-sha-256\n"
+#define APP_RULE "host app app 10.0.0.0/8 scram-sha-256\n"
+static const struct {
+    const char *from_files, *in_data_dir;
+    bool is_ignored;
+} ignored_rows[] = {
+    {NULL, INITDB_RULES, true},
+    {NULL, APP_RULE, true},
+    {APP_RULE, INITDB_RULES, true},
+    {APP_RULE INITDB_RULES, INITDB_RULES, false},
+    {INITDB_RULES, INITDB_RULES APP_RULE, false},
+    {APP_RULE, "local all all peer\n" APP_RULE, false},
+};
+
+START_TEST(unread_rules_are_recognized)
+{
+    pg_config_hba(text, sizeof text, &config, members, 3, ignored_rows[_i].from_files, false);
+    ck_assert_int_eq(pg_config_ignores_rules(text, ignored_rows[_i].in_data_dir), ignored_rows[_i].is_ignored);
+}
+END_TEST
+
 START_TEST(members_alone_replicate)
 {
     ck_assert_uint_gt(pg_config_hba(text, sizeof text, &config, members, 3, NULL, false), 0);
@@ -458,6 +480,7 @@ int main(void)
     tcase_add_loop_test(texts, slots_are_there_for_each_member, 0, ROWS(raised_rows));
     tcase_add_loop_test(texts, wal_that_no_archive_has_is_kept, 0, ROWS(kept_rows));
     tcase_add_test(texts, hba_lines_come_in_order);
+    tcase_add_loop_test(texts, unread_rules_are_recognized, 0, ROWS(ignored_rows));
     tcase_add_test(texts, members_alone_replicate);
     tcase_add_test(texts, auto_conf_loses_what_pgmesh_owns);
     tcase_add_checked_fixture(owned, set_up, NULL);
