@@ -106,7 +106,8 @@ bool pg_config_ignores_rules(const char *generated, const char *rules)
     /* Every release has written these words above the rules that it took from files. */
     static const char HEADING[] = "the adopted directory's pg_hba.conf\n";
     /* Those may all be from pg_hba_file.  That can be a copy of `rules`, but then it has the last of initdb's too. */
-    static const char INITDBS[] = "\nhost    replication     all             ::1/128                 scram-sha-256\n";
+    static const char INITDBS[] =
+        "\nhost    replication     all             ::1/128                 scram-sha-256\n";
 
     return strstr(generated, HEADING) == NULL || (strstr(rules, INITDBS) && !strstr(generated, INITDBS));
 }
