@@ -68,7 +68,8 @@ static bool may_contain(const char *name, char sign)
         "auto_explain|pg_stat_statements|pg_prewarm|pg_trgm|plpgsql|pgaudit|passwordcheck";
     static const char labels[] = "application_name|bonjour_name|cluster_name|event_source|log_line_prefix|"
                                  "recovery_target_name|syslog_ident";
-    static const char paths[] = "command|directory|directories|file|filename|keyfile|dir|path";
+    static const char places[] =
+        "command|directory|directories|file|filename|keyfile|dir|path|group|tablespace|tablespaces";
 
     if (strncmp(name, "pg.", 3) == 0)
         name += 3;
@@ -79,7 +80,7 @@ static bool may_contain(const char *name, char sign)
         return text_choice(modules, module) < 0;
     }
     return text_choice(labels, name) >= 0 ||
-           (sign == '#' && last != NULL && text_choice(paths, last + 1) >= 0);
+           (sign == '#' && last != NULL && text_choice(places, last + 1) >= 0);
 }
 
 /* `value` is the first word of `line`.  If a # or semicolon adjoins a free text, some scripts mean it as part of the

@@ -49,6 +49,9 @@ static const struct row {
     {"Cluster_Name", " a;", NULL},
     {"pg.application_name", " a#b", NULL},
     {"log_directory", " /logs/a#1", NULL},
+    {"temp_tablespaces", " t#1", NULL},
+    {"default_tablespace", " a#b", NULL},
+    {"unix_socket_group", " a#b", NULL},
     {"archive_command", " /opt/push#2", NULL},
 
     /* No value of these parameters has the sign, so it ends the value, as in version 0.5. */
