@@ -32,6 +32,8 @@ for setting in 'pg_listen=*' 'pg_listen=0.0.0.0\,::' socket_dir=/var/run/postgre
 done
 for setting in pg_listen=localhost pg_listen=10.0.0.0 socket_dir=/tmp; do
     expect "$setting would cut the pod off" refuses 'cannot be set' render --set "database.settings.$setting"
+    expect "... also for one server" refuses 'cannot be set' render --set "members.db2.settings.$setting"
+    expect "... but not a witness" quietly render --set "members.wit1.settings.$setting"
 done
 expect 'the values of an older chart lack witness.settings' quietly render --set witness.settings=null
 expect 'one of three pods may be evicted' says 'minAvailable: 2' render

@@ -24,6 +24,7 @@
 {{- include "pgmesh.refuse" (list (printf "the chart's directory contains the key file %q" $path) "Helm stores every file of the chart's directory in Kubernetes, which would expose the key." "Move the cluster's directory out of the chart.") }}
 {{- end }}
 {{- $all := list .Values.settings .Values.database.settings (.Values.witness.settings | default dict) .Values.port.settings }}
+{{- $ofServers := list .Values.settings .Values.database.settings }}
 {{- range $name, $member := .Values.members }}
 {{- if has $name (list "rw" "ro") }}
 {{- include "pgmesh.refuse" (list (printf "member name %q is reserved" $name) (printf "The chart creates a Service named %s-%s." $.Values.cluster $name) "Create the cluster with another name for this member.") }}
@@ -33,6 +34,7 @@
 {{- end }}
 {{- if not $member.external }}{{ include "pgmesh.checkLog" (list $ $name $member) }}{{ end }}
 {{- $all = append $all ($member.settings | default dict) }}
+{{- if eq $member.role "database" }}{{ $ofServers = append $ofServers ($member.settings | default dict) }}{{ end }}
 {{- end }}
 {{- range $settings := $all }}
 {{- range list "member" "listen" "relay_listen" "http_listen" "http_tls_cert" "pg_port" "data_dir" "state_dir" "control_socket" "cluster_file" "key_file" "user" "local_port" "local_port_replicas" "local_port_listen" }}
@@ -40,6 +42,8 @@
 {{- include "pgmesh.refuse" (list (printf "option %q cannot be set in this chart" .) "The chart's Services, probes and volumes depend on it." "Remove it from the values.") }}
 {{- end }}
 {{- end }}
+{{- end }}
+{{- range $settings := $ofServers }}
 {{- /* PostgreSQL must listen on the pod's address, and have its socket where the chart's scripts look for it. */}}
 {{- range $option, $pattern := dict "pg_listen" `(^|,) *(\*|0\.0\.0\.0) *(,|$)` "socket_dir" `^(/var)?/run/postgresql/?$` }}
 {{- if and (hasKey $settings $option) (not (kindIs "invalid" (get $settings $option))) (not (regexMatch $pattern (toString (get $settings $option)))) }}
