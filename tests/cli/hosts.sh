@@ -61,6 +61,7 @@ wait
 started=()
 printf 'pgmesh-roster 1\n%s\n' "$(signed orders/wit2 "relay 3 $net.3:7410 $key")" >orders/wit2/state/roster
 witnesses_started
+verdict 'the first witness learns of that relay' await grep -q ' relay 3 ' orders/wit1/state/roster
 
 expect 'key: the first line of a site' 0 '' hosts key --site fra "${admin[@]}"
 first=$out

@@ -67,8 +67,9 @@ verdict 'with it: 200' await is_up
 sees_wit2() { curl -s "$url/status" | jq -e '.members[] | select(.name == "wit2") | .state == "up"'; }
 verdict 'the other witness is seen' await sees_wit2
 
+cp wit2.log so-far.log # The witness goes on writing.
 verdict 'logs as JSON have the names of ECS' [ "$(jq -c 'select((."@timestamp" | type == "string") and ."ecs.version" and ."log.level" and ."event.action"
-    and .message and ."service.name" == "orders" and ."service.node.name" == "wit2")' wit2.log | wc -l)" = "$(wc -l <wit2.log)" ]
+    and .message and ."service.name" == "orders" and ."service.node.name" == "wit2")' so-far.log | wc -l)" = "$(wc -l <so-far.log)" ]
 
 # Every path of the description, against the description; and every path that is served is described.
 curl -s "$url/openapi.json" >openapi.json
@@ -353,13 +354,14 @@ openssl ecparam -genkey -name prime256v1 -noout -out other.key 2>/dev/null
 chmod 600 other.key
 sed "s,^http_tls_key.*,http_tls_key = $PWD/other.key," orders/wit2/node.conf >orders/wit2/pair.conf
 complains 'a certificate with the key of another one' 'could not set up TLS' 78 --config orders/wit2/pair.conf --check
-sed 's,^http_listen.*,http_listen = 203.0.113.9:8443,' orders/wit2/node.conf >orders/wit2/away.conf
-complains 'an address of another host' '203.0.113.9 is not an address of this host' 78 --config orders/wit2/away.conf --check
+# The tests that run beside this one share its network, so no other may use this address.
+sed 's,^http_listen.*,http_listen = 203.0.113.19:8443,' orders/wit2/node.conf >orders/wit2/away.conf
+complains 'an address of another host' '203.0.113.19 is not an address of this host' 78 --config orders/wit2/away.conf --check
 start early "$http" --config orders/wit2/away.conf
-verdict 'at a start, it is only reported' await grep -q 'http-address.*203.0.113.9 is not an address' early.log
-ip address add 203.0.113.9/32 dev lo
-is 'and is served when the host gets it' 200 -k --noproxy '*' https://203.0.113.9:8443/liveness
-ip address delete 203.0.113.9/32 dev lo
+verdict 'at a start, it is only reported' await grep -q 'http-address.*203.0.113.19 is not an address' early.log
+ip address add 203.0.113.19/32 dev lo
+is 'and is served when the host gets it' 200 -k --noproxy '*' https://203.0.113.19:8443/liveness
+ip address delete 203.0.113.19/32 dev lo
 start https "$http" --config orders/wit2/node.conf
 over_tls() { [ "$(status_of --cacert tls.crt "https://$net.3:8443/health")" = 200 ]; }
 verdict 'HTTPS' await over_tls

@@ -108,6 +108,8 @@ wait "${started[0]}" 2>/dev/null
 lies=$(grep -l '"wit4"' orders/wit1/state/invite.*)
 sed -i 's/"closed":"..../"closed":"AAAA/' "$lies"
 start wit1 "$witness" --config orders/wit1/node.conf
+verdict 'the witness is back' await hears 3
+verdict 'and pgmesh-http reaches it' await curl -sf -o /dev/null "$url/liveness"
 expect 'what comes is not what was closed' 7 'not decrypt the downloaded member directory with this token' join --from "$url" --token-file token4
 verdict 'nothing is made of it' [ ! -e wit4 ]
 verdict 'nor left beside' [ -z "$(ls -d wit4* 2>/dev/null)" ]

@@ -27,6 +27,7 @@ yes "2026-11-21T13:14:02.120000Z event 2 +goal $(printf 'x%.0s' {1..200})" | hea
 start wit1 "$witness" --config "$conf"
 is_counted() { jq -e '.failovers == 1' "$state/counts" && [ ! -e "$state/journal.2" ]; }
 verdict 'the journal turned over, and its oldest part is counted' await is_counted
+verdict 'the member answers again' await "$pgmesh" members --config "$conf"
 run history --config "$conf" --output json
 holds 'the history does not have the failover any more' 'all(.history[]; .kind != "failover") and .counted.failovers == 1'
 kill "$http_pid"

@@ -68,6 +68,7 @@ expect 'rotate: not a request' 1 'is not a valid rotate request' member rotate w
 
 # The root key, without a quorum and with wit2 away.
 kill -TERM "${started[1]}"
+wait "${started[1]}"
 expect 'root: nowhere to write' 2 'no file was specified for the new key' root rotate "${root[@]}" "${operator[@]}"
 expect 'root: a file that is there' 1 'exists' root rotate "${root[@]}" --new good --no-passphrase "${operator[@]}"
 expect 'root: rotated' 0 '' root rotate "${root[@]}" --new root2.key --new-passphrase-file good "${operator[@]}"

@@ -161,7 +161,12 @@ serve() { # name, term, member that is asked, primary, readers, [id of the clust
         setsid "$here/../../packaging/container/services.sh" --from "$1.json" --count 600 >"$1.log" 2>&1 &
     loop=$!
 }
-end_loop() { kill -- "-$loop" 2>/dev/null; wait "$loop" 2>/dev/null; }
+# The API server answers in order, so after one more answer it has recorded all that the loop had sent.
+end_loop() {
+    kill -- "-$loop" 2>/dev/null
+    wait "$loop" 2>/dev/null
+    curl -s -m 10 --noproxy '*' --cacert account/ca.crt -o /dev/null "https://127.0.0.1:$(cat api.port)/"
+}
 api_has() { jq -e "$1" api.json >/dev/null; }
 selects() { api_has ".service | .spec.selector == {\"pgmesh/cluster\": \"live\", \"pgmesh/member\": \"$1\", \"apps.kubernetes.io/pod-index\": \"0\"} and .metadata.annotations[\"pgmesh/term\"] == \"$2\""; }
 

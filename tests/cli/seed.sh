@@ -48,6 +48,7 @@ start wit1 "$witness" --config disk/members/wit1/node.conf
 wit1=$!
 start wit2 "$witness" --config orders/wit2/node.conf
 verdict 'the witness runs' await "$pgmesh" members --config disk/members/wit1/node.conf
+verdict 'so does the other one' await "$pgmesh" members --config orders/wit2/node.conf
 expect 'a certificate is renewed' 0 '' member renew wit2 --days 900 "${sign[@]}"
 verdict 'and the witness learns of it' await grep -q ' wit2 ' disk/members/wit1/state/roster
 kill "$wit1"

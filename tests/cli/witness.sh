@@ -25,7 +25,7 @@ verdict 'and names that' grep -q '203.0.113.9 is not an address of this host' ch
 start wit "$witness" --config c1/wit1/node.conf --config c2/wit1/node.conf --config c3/wit1/node.conf
 wit=$!
 verdict 'the good one is served' await "$pgmesh" members --config c1/wit1/node.conf
-verdict 'the bad configuration is told of' grep -q 'unknown option "leese"' wit.log
+verdict 'the bad configuration is told of' await grep -q 'unknown option "leese"' wit.log
 verdict 'and the store' await grep -q 'newer format' wit.log
 verdict 'which is left as it was' cmp -s "$store" newer
 tries=$(grep -c 'newer format' wit.log)
@@ -77,6 +77,7 @@ verdict 'the processes end with the witness' await has_no_logs_open
 sed -i '/^keep_wal/d' c[45]/wit1/node.conf
 start deleted "$witness" --config c5/wit1/node.conf
 verdict 'deleting keep_wal turns the log off' await grep -qx 0 c5/wit1/state/keep_wal
+await "$pgmesh" members --config c5/wit1/node.conf
 run status --config c5/wit1/node.conf
 verdict 'without a warning' eval 'grep -q wit1 <<<"$out" && ! grep -q "witness log is missing" <<<"$out"'
 rm c4/wit1/state/keep_wal.own

@@ -226,7 +226,7 @@ START_TEST(freezes_thaws_and_kills)
     lease_for(150, 2); /* another term's */
     poll(NULL, 0, 20);
     ck_assert(fence_is_frozen(&t->fence));
-    lease_for(150, 1);
+    lease_for(1000, 1); /* The thaw must be seen before this lease ends. */
     AWAIT(t->page->thaws == 1);
     AWAIT(!fence_is_frozen(&t->fence));
     AWAIT(t->page->freezes == 2);

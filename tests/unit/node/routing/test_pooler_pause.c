@@ -158,7 +158,7 @@ static const struct row {
     const char *name;
     const char *list, *database; /* the option; whom we look at */
     void (*broken)(void), (*mended)(void);
-    const char *meanwhile; /* where its clients are led while it is broken */
+    const char *meanwhile; /* where its clients are led while it is broken; NULL: it may be starting */
 } rows[] = {
     {"nothing is wrong", "orders", "orders", nothing, nothing, "127.0.0.2"},
     {"the last of several, one with a dash", "a,b,c,d,e,f,g,h,i,my-app", "my-app", nothing, nothing,
@@ -171,7 +171,7 @@ static const struct row {
     {"the same for a database of *", "*", "app", an_unknown_line_before, no_unknown_line, "127.0.0.1"},
     {"a line behind the routes is wrong", "orders", "orders", an_unknown_line_behind, no_unknown_line,
      "127.0.0.2"},
-    {"PgBouncer is started anew", "orders", "orders", a_restart, nothing, ""},
+    {"PgBouncer is started anew", "orders", "orders", a_restart, nothing, NULL},
     {"PgBouncer comes back after the switchover", "orders", "orders", an_end, run_bouncer, ""},
 };
 
@@ -244,9 +244,10 @@ START_TEST(nobody_stays_paused)
     row->broken();
     r = (struct routing){.term = 2, .primary = DB2};
     route_pgbouncer_route(p, &r);
-    if (row->meanwhile[0])
+    if (row->meanwhile && row->meanwhile[0])
         await_shown("paused", "0");
-    EXPECT_TEXT(shown("host"), row->meanwhile, row);
+    if (row->meanwhile)
+        EXPECT_TEXT(shown("host"), row->meanwhile, row);
     row->mended();
     await_shown("host", "127.0.0.2");
     EXPECT_TEXT(shown("paused"), "0", row);
