@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../live/lib.sh"
 . "$LIVE_ROOT/tests/live/migrate.sh"
 . "$LIVE_ROOT/tests/live/lib/move.sh"
+. "$(dirname "$0")/peer.sh"
+use_peer
 move_begin cutover
 BENCH_N=${BENCH_N:-3}
 . "$(dirname "$0")/common.sh"

@@ -9,10 +9,14 @@ describe_commit() { # source directory
     echo "$commit"
 }
 
+# Patroni and etcd are named only by a series that runs them (peer.sh).
 describe() {
+    local patroni='' etcd=''
+    [ -z "${peer_bin:-}" ] || patroni=$("$peer_bin/patroni" --version) etcd=$("$peer_bin/etcd" --version | sed -n '1s/.*: /etcd /p')
+
     jq -cn --arg cpus "$(getconf _NPROCESSORS_ONLN)" --arg kernel "$(uname -r)" --arg model "$(sed -n 's/^model name.*: //p' /proc/cpuinfo | head -n 1)" \
         --arg memory "$(awk '$1 == "MemTotal:" { print int($2 / 1048576 + 0.5) }' /proc/meminfo)" \
         --arg postgres "$("$PG_BIN/postgres" --version)" --arg commit "${BENCH_COMMIT:-$(describe_commit "$LIVE_ROOT")}" \
-        --arg patroni "$(patroni --version 2>/dev/null)" --arg etcd "$(etcd --version 2>/dev/null | sed -n '1s/.*: /etcd /p')" --arg day "$(date -I)" \
+        --arg patroni "$patroni" --arg etcd "$etcd" --arg day "$(date -I)" \
         '{machine: {cpus: ($cpus | tonumber), $model, memory_gib: ($memory | tonumber), $kernel, $postgres, $patroni, $etcd}, $commit, $day}'
 }

@@ -48,6 +48,8 @@ fi
 . "$(dirname "$0")/../live/lib.sh"
 . "$(dirname "$0")/../live/witness.sh"
 live_begin "keep_wal_$1"
+. "$(dirname "$0")/peer.sh"
+[ "$1" != patroni ] || use_peer
 . "$(dirname "$0")/common.sh"
 . "$(dirname "$0")/patroni_yml.sh"
 . "$(dirname "$0")/two_servers.sh"
@@ -105,6 +107,8 @@ record_outage() { writes_go_on "$limit_s" && record "$1" "$(outage "$2" "$(clock
 measure_lost_standby() {
     local since
     start_load "$leader" && sleep "$load_s"
+    # A witness that is still standing in for a slow standby would hide the time that it needs to begin.
+    ! keeps_wal || await "$limit_s" sender_is_idle "$leader" || return 1
     since=$(clock)
     lose_host "$standby" && sleep "${BENCH_AWAY:-5}" || return 1
 

@@ -1,26 +1,23 @@
 #!/usr/bin/env bash
-# The same faults, client and hosts for Patroni with etcd, both from Debian's packages.
+# The same faults, client and hosts for Patroni with etcd, in the versions of peer.sh.
 #
-#     BENCH_PEER=default    ttl 30, loop_wait 10, retry_timeout 10; "fastest": 20, 1 and 3, the least that its documentation allows
+#     BENCH_PEER=default    its default timeouts; "fastest": the least that it allows (patroni_yml.sh)
 #     BENCH_N, BENCH_FAULTS, BENCH_IDLE, BENCH_DURABILITY (sync, async), BENCH_OUT   as in pgmesh.sh
 #
 # Three databases in two sites; etcd on three hosts of its own, one in each site, so that no database's loss takes an
 # etcd with it: kinder than the usual layout. An agent that dies is started again at once, as its unit would.
 . "$(dirname "$0")/../live/lib.sh"
 live_begin patroni
+. "$(dirname "$0")/peer.sh"
+use_peer
 . "$(dirname "$0")/common.sh"
 . "$(dirname "$0")/patroni_yml.sh"
 peer=${BENCH_PEER:-default}
-case $peer in
-    default) system=patroni ttl=30 loop_wait=10 retry_timeout=10 ;;
-    fastest) system=patroni-fastest ttl=20 loop_wait=1 retry_timeout=3 ;;
-    *) say "there is no BENCH_PEER=$peer"; exit 1 ;;
-esac
+choose_timeouts "$peer" || { say "there is no BENCH_PEER=$peer"; exit 1; }
+system=patroni
+[ "$peer" = default ] || system=patroni-$peer
 BENCH_WAIT=${BENCH_WAIT:-90}
 LIVE_POLL=0.5 # what is awaited takes tens of seconds; several of these can run side by side
-for tool in patroni patronictl etcd; do
-    command -v "$tool" >/dev/null || { not_ok "$tool is not installed (packaging/install-deps.sh peers)"; exit 1; }
-done
 
 harm_host_cut() { unplug "$was"; }
 mend_host_cut() { heal "$was"; }
@@ -31,7 +28,7 @@ mend_postmaster_kill() { :; }
 harm_agent_kill() { kill -KILL "$agent"; }
 mend_agent_kill() { await 10 another_agent; }
 another_agent() { local now; now=$(agent_of "$was") && [ "$now" != "$agent" ]; }
-harm_switchover() { patronictl -c "$work/$was/patroni.yml" switchover --master "$was" --candidate "$target" --force live >"$work/log/switchover.txt" 2>&1; }
+harm_switchover() { patronictl -c "$work/$was/patroni.yml" switchover --leader "$was" --candidate "$target" --force live >"$work/log/switchover.txt" 2>&1; }
 patronictl() { in_net app patronictl "$@"; }
 mend_switchover() { :; }
 harm_site_loss() { cut_site "${SITE[$was]}"; }
@@ -72,7 +69,7 @@ synchronous=true
 [ "$durability" != async ] || synchronous=false
 
 start_etcd() { # name
-    on_host "$1" etcd --name "$1" --data-dir "$work/$1/etcd" --listen-client-urls "http://${ADDRESS[$1]}:2379" --advertise-client-urls "http://${ADDRESS[$1]}:2379" \
+    on_host "$1" "$peer_bin/etcd" --name "$1" --data-dir "$work/$1/etcd" --listen-client-urls "http://${ADDRESS[$1]}:2379" --advertise-client-urls "http://${ADDRESS[$1]}:2379" \
         --listen-peer-urls "http://${ADDRESS[$1]}:2380" --initial-advertise-peer-urls "http://${ADDRESS[$1]}:2380" \
         --initial-cluster "$(for name in etc1 etc2 etc3; do printf '%s=http://%s:2380,' "$name" "${ADDRESS[$name]}"; done | sed 's/,$//')" \
         --initial-cluster-state new </dev/null >"$work/log/$1.log" 2>&1 &

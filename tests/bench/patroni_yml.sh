@@ -1,5 +1,14 @@
 # shellcheck shell=bash disable=SC2154
-# patroni_yml.sh: Patroni's configuration, for the scripts that measure it. They set ttl, loop_wait, retry_timeout and synchronous.
+# patroni_yml.sh: Patroni's configuration, for the scripts that measure it. They choose the timeouts, and set synchronous.
+
+# Patroni raises anything below the fastest values. Without a time to start, a crashed primary is replaced and not restarted.
+choose_timeouts() { # default or fastest
+    case $1 in
+        default) ttl=30 loop_wait=10 retry_timeout=10 primary_start_timeout=300 ;;
+        fastest) ttl=20 loop_wait=1 retry_timeout=3 primary_start_timeout=0 ;;
+        *) return 1 ;;
+    esac
+}
 
 # The section "postgresql" comes last, so that a caller can add to it.
 print_patroni_yml() { # name, names of the etcd members, parameters as "name: value, ", another user as "role: {...}"
@@ -15,6 +24,7 @@ bootstrap:
     ttl: $ttl
     loop_wait: $loop_wait
     retry_timeout: $retry_timeout
+    primary_start_timeout: $primary_start_timeout
     synchronous_mode: $synchronous
     synchronous_mode_strict: ${synchronous_strict:-false}
     postgresql: {use_pg_rewind: true, use_slots: true, parameters: {${3:-}wal_retrieve_retry_interval: 100ms}}

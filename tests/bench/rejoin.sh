@@ -18,6 +18,8 @@ if [ $# = 0 ]; then
 fi
 . "$(dirname "$0")/../live/lib.sh"
 live_begin "rejoin_$1"
+. "$(dirname "$0")/peer.sh"
+[ "$1" != patroni ] || use_peer
 BENCH_N=${BENCH_N:-3}
 . "$(dirname "$0")/common.sh"
 . "$(dirname "$0")/patroni_yml.sh"
@@ -65,7 +67,7 @@ measure_series() { # what, runs
 tool=$1
 case $tool in
     pgmesh) system=pgmesh ;;
-    patroni) system=patroni-fastest ;;
+    patroni) system='patroni-fastest' ;;
     *) not_ok "there is no system \"$tool\""; exit 1 ;;
 esac
 member db1 database fra

@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154,SC2034 # The variables belong to lib.sh and the caller.
-# two_servers.sh: db1 and db2 under pgmesh or Patroni, with PostgreSQL's `parameters`. To be sourced after patroni_yml.sh.
+# two_servers.sh: db1 and db2 under pgmesh or Patroni, with PostgreSQL's `parameters`. To be sourced after patroni_yml.sh;
+# Patroni also needs use_peer.
 
 # ---- the two systems ----
 
@@ -18,7 +19,6 @@ pgmesh_count() { grep -c " $2 " "$work/log/$1.log" || :; } # server, "rewound" o
 
 patroni_begin() {
     local name etcd
-    command -v patroni etcd >/dev/null || { not_ok 'Patroni is not installed (packaging/install-deps.sh peers)'; exit 1; }
     member etc1 etcd lux
     member app client -
     live_network
@@ -38,7 +38,8 @@ patroni_begin() {
     must 'the application makes its table' make_ledger "$(find_primary)"
 }
 patroni_configure() { # name
-    ttl=20 loop_wait=1 retry_timeout=3 synchronous=true print_patroni_yml "$1" etc1 "$(printf '%s, ' "${parameters[@]/=/: }")"
+    choose_timeouts fastest
+    synchronous=true print_patroni_yml "$1" etc1 "$(printf '%s, ' "${parameters[@]/=/: }")"
     printf '  %s\n' 'basebackup: {checkpoint: fast}' 'remove_data_directory_on_rewind_failure: true'
 }
 patroni_start() { # name
@@ -49,7 +50,7 @@ patroni_start() { # name
 }
 patroni_ask() { in_net app patronictl -c "$work/db1/patroni.yml" "$@"; }
 patroni_is_settled() { patroni_ask list -f json 2>/dev/null | grep -q 'Sync Standby'; }
-patroni_switch() { patroni_ask switchover --master "$1" --candidate "$2" --force live; }
+patroni_switch() { patroni_ask switchover --leader "$1" --candidate "$2" --force live; }
 patroni_count() { # server, "rewound" or "cloned"
     local -A words=([rewound]='pg_rewind exit code=0' [cloned]='replica has been created')
     grep -c "${words[$2]}" "$work/log/$1.log" || :

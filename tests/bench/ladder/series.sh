@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures rungs of the ladder on one cluster. ladder.sh describes the variables.
 #
-#     tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict RUNG...
+#     tests/bench/ladder/series.sh none|patroni|patroni-fastest|pgmesh 2|3 sync|strict RUNG...
 #     tests/bench/ladder/series.sh pgmesh 2|3 async RUNG...
 #     tests/bench/ladder/series.sh pgmesh 3 sites2 RUNG...      sync mode under "sites 2", with two of the servers in one site
 #
@@ -15,14 +15,15 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../../live/witness.sh"
 . "$here/../describe.sh"
 . "$here/../patroni_yml.sh"
+. "$here/../peer.sh"
 . "$here/conditions.sh"
 . "$here/tools.sh"
 
-if ! [[ "${*:1:3}" =~ ^((none|patroni|pgmesh)\ [23]\ (sync|strict)|pgmesh\ [23]\ async|pgmesh\ 3\ sites2)$ ]]; then
-    echo 'usage: tests/bench/ladder/series.sh none|patroni|pgmesh 2|3 sync|strict|async|sites2 RUNG...' >&2
+if ! [[ "${*:1:3}" =~ ^((none|patroni|patroni-fastest|pgmesh)\ [23]\ (sync|strict)|pgmesh\ [23]\ async|pgmesh\ 3\ sites2)$ ]]; then
+    echo 'usage: tests/bench/ladder/series.sh none|patroni|patroni-fastest|pgmesh 2|3 sync|strict|async|sites2 RUNG...' >&2
     exit 2
 fi
-tool=$1 standbys=$(($2 - 1)) durability=$3
+system=$1 tool=${1%-fastest} standbys=$(($2 - 1)) durability=$3
 for rung in "${@:4}"; do
     [[ $rung =~ ^[a-z_]+:[0-9]+(\.[0-9]+)?$ && $(type -t "impose_${rung%:*}") = function ]] ||
         { echo "ladder: there is no rung \"$rung\"" >&2; exit 2; }
@@ -89,7 +90,7 @@ measure_rung() { # rung
     [ "$status" = 0 ] || writes_flow 2000 || resumed=false
     print_new_logs >"$logs/${1/:/-}-$EPOCHSECONDS.log"
 
-    jq -cn --arg rung "$1" --arg tool "$tool" --argjson servers "${#servers[@]}" --arg durability "$durability" \
+    jq -cn --arg rung "$1" --arg tool "$system" --argjson servers "${#servers[@]}" --arg durability "$durability" \
         --argjson gap_ms "${gap_ms:-0}" --argjson silent_ms "$silent_ms" --argjson resumed "$resumed" \
         --argjson sessions_kept "$sessions_kept" --argjson failovers $(($(last_ack timeline) - timeline)) \
         --argjson whole_ms "$whole_ms" --argjson lease_ms "${lease_ms:-null}" --argjson load "$(cut -d ' ' -f 1 /proc/loadavg)" \
@@ -109,6 +110,10 @@ live_begin "ladder_$1_$2_$3"
 disks_possible || { not_ok "$SKIP"; exit 1; }
 [ -n "$cgroup" ] || { not_ok 'it needs cgroup v2, to pause hosts'; exit 1; }
 mkdir -p "$logs"
+case $system in
+    patroni) use_peer; choose_timeouts default ;;
+    patroni-fastest) use_peer; choose_timeouts fastest ;;
+esac
 description=$(describe)
 mount -t tmpfs -o mode=755 none "$work/log" # A service logs to a pipe, and does not wait for this machine's disk.
 member db1 database fra

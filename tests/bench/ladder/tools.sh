@@ -52,16 +52,10 @@ alter_system() { query "$leader" "ALTER SYSTEM $1" && query "$leader" 'SELECT pg
 none_stop_standby() { alter_system "SET synchronous_standby_names = ''" && kill -INT "${PID[$1]}" && await 30 is_dead "$1"; }
 none_start_standby() { none_start "$1" && alter_system 'RESET synchronous_standby_names'; }
 
-# ---- Patroni, with its default timeouts, and with etcd on the same three hosts and disks ----
-
-ttl=30 loop_wait=10 retry_timeout=10 synchronous=true
+# ---- Patroni, with etcd on the same three hosts and disks ----
 
 patroni_begin() {
-    local name peers='' synchronous_strict=false
-    if ! command -v patroni >/dev/null || ! command -v etcd >/dev/null; then
-        say 'Patroni is not installed (packaging/install-deps.sh peers)'
-        return 1
-    fi
+    local name peers='' synchronous=true synchronous_strict=false
     [ "$durability" != strict ] || synchronous_strict=true
     make_certificate || return 1
     for name in "${MEMBERS[@]}"; do peers+=${peers:+,}$name=http://${ADDRESS[$name]}:2380; done
@@ -80,7 +74,13 @@ patroni_begin() {
     done
     await 120 find_leader
 }
-patroni_is_whole() { find_leader; }
+# A standby is synchronous some time before etcd knows it, and only then may it take over.
+patroni_is_whole() {
+    local name
+    find_leader || return 1
+    for name in "${servers[@]}"; do ! in_net app curl -fs -m 2 -o /dev/null "http://${ADDRESS[$name]}:8008/sync" || return 0; done
+    return 1
+}
 patroni_forget() { :; }
 # A call to etcd may fail only after a long outage has ended, and Patroni acts in its next cycle.
 patroni_reaction_s() {

@@ -1,12 +1,15 @@
 # shellcheck shell=bash disable=SC2154 # The variables belong to series.sh.
 # Patroni for series.sh, with its shortest timeouts. etcd takes the witness's place, and HAProxy that of the local port.
 . "$LIVE_ROOT/tests/bench/patroni_yml.sh"
-ttl=20 loop_wait=1 retry_timeout=3 synchronous=true
+. "$LIVE_ROOT/tests/bench/peer.sh"
+use_peer
+choose_timeouts fastest
+synchronous=true
 LIVE_POLL=0.3
 
 answers_check() { in_net app curl -sfm 1 -o /dev/null "http://${ADDRESS[$1]}:8008/$2"; } # server, path
 find_primary() { if answers_check db1 primary; then echo db1; else echo db2; fi; }
-switch_over() { in_net app patronictl -c "$work/$1/patroni.yml" switchover --master "$1" --candidate "$2" --force live; } # from, to
+switch_over() { in_net app patronictl -c "$work/$1/patroni.yml" switchover --leader "$1" --candidate "$2" --force live; } # from, to
 
 is_in_order() {
     local name
