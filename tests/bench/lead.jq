@@ -5,8 +5,8 @@ include "ladder";
 def slowest_driver($fault; $system): [driver_groups[] | select(.[0] | .driver_fault == $fault and .system == $system) | map(.slowest_ms) | rank(50)]
     | if . == [] then "–" else max | human end;
 
-def usual_rung($rung; $tool): rungs | map(select(.rung == $rung and .tool == $tool and is_usual).gap_ms)
-    | if . == [] then "–" else max | human end;
+def usual_rung($rung; $tool): rungs | map(select(.rung == $rung and .tool == $tool and is_usual))
+    | if . == [] then "–" else median_gap | human end;
 
 def rows_lost($system): [.[] | select(.proof and .system == $system and .durability == "sync").proof.said[]
                          | capture("^(?<all>[0-9]+) rows acknowledged: (?<lost>[0-9]+) missing") | map_values(tonumber)]

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Tests publish.sh in a copy of the manual: a mixture of commits or machines changes nothing, and a complete part is accepted.
+# It also tests which cells of the ladder are repeated.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 work=$(mktemp -d)
@@ -42,4 +43,18 @@ for part in main ladder Kubernetes PgBouncer; do
     expect "$part: a commit of its own is accepted" publish_edited "($origins).commit = \"0badc0de\""
     expect "$part: the page names that commit" grep -q 'at commit 0badc0de:' "$work/docs/reference/benchmarks.md"
 done
+
+# Runs of one rung, as in {"none": [1000], "pgmesh": [1300, 900]}.
+ladder_says() { # gaps by tool, query, answer
+    jq -L tests/bench -r "include \"ladder\"; [to_entries[] | {rung: \"disk:3\", tool: .key, servers: 2, durability: \"sync\",
+        gap_ms: .value[], resumed: true, sessions_kept: true, failovers: 0}] | $2" <<<"$1" >"$work/output" 2>&1 && [ "$(<"$work/output")" = "$3" ]
+}
+next='[lacking_cells(["none 2 sync", "patroni 2 sync", "pgmesh 2 sync"]; ["disk:3"]; 3) | split(" ")[0]] | join(" ")'
+expect 'ladder: every cell is measured once' ladder_says '{}' "$next" 'none patroni pgmesh'
+expect 'ladder: cells within 20 % are not repeated' ladder_says '{"none": [1000], "patroni": [800], "pgmesh": [1200]}' "$next" ''
+expect 'ladder: a worse cell is repeated' ladder_says '{"none": [1000], "patroni": [1000], "pgmesh": [1201]}' "$next" 'none pgmesh'
+expect 'ladder: so is a better one' ladder_says '{"none": [1000], "patroni": [799], "pgmesh": [1000]}' "$next" 'none patroni'
+expect 'ladder: a lucky run ends no series' ladder_says '{"none": [1000, 1000], "patroni": [1000], "pgmesh": [1300, 1000]}' "$next" 'none pgmesh'
+expect 'ladder: enough runs end it' ladder_says '{"none": [9, 9, 9], "patroni": [9], "pgmesh": [20, 20, 20]}' "$next" ''
+expect 'ladder: a cell has its median, range and runs' ladder_says '{"pgmesh": [9000, 1000, 2000]}' cell '2.0 (1.0–9.0), n = 3'
 exit "$failed"
