@@ -7,7 +7,8 @@ def runs: [.[] | select(.fault)];
 def systems: ["pgmesh", "pgmesh-busy", "pgmesh-full", "pgmesh-held", "pgmesh-beside", "pgmesh-hanging", "patroni-fastest", "patroni"];
 def system_name: {"pgmesh-busy": "pgmesh, busy", "pgmesh-full": "pgmesh, full speed", "pgmesh-held": "pgmesh, held up",
                  "pgmesh-beside": "pgmesh, a standby more", "pgmesh-hanging": "pgmesh, that one hangs",
-                 "pgmesh-released": "pgmesh at commit 42651bc", "pgmesh-sham": "pgmesh, nothing halted", "patroni-fastest": "Patroni, fastest", patroni: "Patroni, default"}[.] // .;
+                 "pgmesh-released": "pgmesh at commit 42651bc", "pgmesh-sham": "pgmesh, nothing halted", "pgmesh-own-host": "pgmesh, primary on its own processor",
+                 "patroni-fastest": "Patroni, fastest", patroni: "Patroni, default"}[.] // .;
 def faults: ["host_cut", "host_crash", "site_loss", "postmaster_kill", "postgres_halt", "postgres_mute", "agent_kill", "switchover", "host_stop"];
 def fault_name: {host_cut: "cable pulled", host_crash: "host crashes", site_loss: "site cut off", postmaster_kill: "PostgreSQL killed",
                  postgres_halt: "PostgreSQL halted", postgres_mute: "PostgreSQL silent", agent_kill: "agent killed", switchover: "switchover", host_stop: "host shut down"}[.] // .;

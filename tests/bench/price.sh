@@ -3,7 +3,8 @@
 #
 #     BENCH_ROUNDS=30       runs of pgbench with halts
 #     BENCH_SECONDS=10      seconds of each
-#     BENCH_CLIENTS=4       clients of pgbench
+#     BENCH_OWN_HOST=0      1: what a primary on a host of its own pays; see below
+#     BENCH_CLIENTS=4       clients of pgbench; 16 with BENCH_OWN_HOST
 #     BENCH_SCALE=10        of its tables
 #     BENCH_SHAM=0          1: nothing is really halted, so the result is the error of the method
 #     BENCH_SET=OPTION=VALUE, BENCH_NAME=pgmesh   an option of node.conf that is tried, and what the series is called then
@@ -13,7 +14,13 @@
 # agents, guards and witnesses are halted for less than a lease has left. The moment after a halt counts for neither side: the members then make up
 # for what they have missed, and all speak at once. Every fifth run is followed by one without halts, in which processor time is counted.
 #
-# Six members on one machine cost it what six hosts would each pay a part of. A slow disk hides part of the price.
+# Six members on one machine cost it what six hosts would each pay a part of. A slow disk would hide part of the price, so the files are in memory.
+#
+# With BENCH_OWN_HOST, the primary's host has one processor to itself, and only its own agent and guard are halted. The other members and pgbench
+# share the remaining processors. That gives the primary's price only if its processor limits the throughput. So there are more
+# clients, and each result says how busy that processor was.
+export PGMESH_LIVE_TMP=${PGMESH_LIVE_TMP:-/dev/shm}
+[ "${BENCH_OWN_HOST:-0}" != 1 ] || export BENCH_CLIENTS=${BENCH_CLIENTS:-16} BENCH_NAME=${BENCH_NAME:-pgmesh-own-host}
 . "$(dirname "$0")/../live/lib.sh"
 live_begin price
 . "$(dirname "$0")/common.sh"
@@ -59,20 +66,42 @@ halt_in_turns() { # pid...
     done
 }
 
+# Children inherit the processor, so later sessions and pgbench are in the right place, too.
+own_processor=''
+give_primary_own_processor() {
+    local allowed rest name pid list
+    read -ra allowed < <(/usr/bin/python3 -c 'import os; print(*sorted(os.sched_getaffinity(0)))')
+    [ ${#allowed[@]} -ge 2 ] || { say 'it needs two processors'; return 1; }
+    own_processor=${allowed[-1]}
+    rest=$(IFS=,; echo "${allowed[*]:0:${#allowed[@]}-1}")
+
+    taskset -cp "$rest" $$ >/dev/null || return 1
+    for name in "${MEMBERS[@]}"; do
+        list=$rest
+        [ "$name" != "$was" ] || list=$own_processor
+        for pid in $(pids_of "$name"); do taskset -acp "$list" "$pid" >/dev/null 2>&1 || [ ! -d "/proc/$pid" ] || return 1; done
+    done
+}
+print_ticks() { awk -v cpu="cpu$own_processor" '$1 == cpu { print $2 + $3 + $4 + $7 + $8, $5 + $6 }' /proc/stat; } # busy, idle
+
 measure_throughput() {
-    local ours halter
-    mapfile -t ours < <(ours_on "${MEMBERS[@]}")
+    local ours halter halted=("${MEMBERS[@]}") from to
+    [ -z "$own_processor" ] || halted=("$was")
+    mapfile -t ours < <(ours_on "${halted[@]}")
     sql "$was" CHECKPOINT
     rm -f "$work"/transactions.*
     halt_in_turns "${ours[@]}" >"$work/halts" &
     halter=$!
+    read -ra from < <(print_ticks)
     run_pgbench -T $((seconds + 1)) --log --log-prefix "$work/transactions" || return 1
+    read -ra to < <(print_ticks)
     wait "$halter" || return 1
     awk 'NR == FNR { n++; from[n] = $1; to[n] = $2; calm[n] = $3; end[n] = $4; halted_us += $2 - $1; running_us += $4 - $3; next }
          { at = $5 * 1000000 + $6
            for (i = 1; i <= n; i++) { halted += at >= from[i] && at < to[i]; running += at >= calm[i] && at < end[i] } }
          END { printf "{\"tps_with\":%.1f,\"tps_without\":%.1f}\n", running * 1e6 / running_us, halted * 1e6 / halted_us }' "$work/halts" "$work"/transactions.* |
-        jq -c --arg system "$system" --arg durability "$durability" --argjson round "$round" '{$system, price: "throughput", $round, $durability} + .' >>"$out"
+        jq -c --arg system "$system" --arg durability "$durability" --argjson round "$round" --argjson busy $((to[0] - from[0])) --argjson idle $((to[1] - from[1])) \
+            '{$system, price: "throughput", $round, $durability} + . + {busy_percent: ($busy * 100 / ($busy + $idle) | round)}' >>"$out"
 }
 
 # Processor time so far in nanoseconds, on all hosts and on the primary's: of pgmesh's processes, of their sessions in PostgreSQL, and of the
@@ -122,6 +151,7 @@ must 'the cluster is whole' await 30 settled 2
 was=$(primary) before=$(term)
 must 'pgbench makes its tables' logged pgbench-init.txt in_net app "$PG_BIN/pgbench" -h "${ADDRESS[$was]}" -U app -i -q -s "${BENCH_SCALE:-10}" app
 sql "$was" 'ALTER TABLE pgbench_accounts SET (autovacuum_enabled = off); ALTER TABLE pgbench_history SET (autovacuum_enabled = off)' app # it would count as ours
+[ "${BENCH_OWN_HOST:-0}" != 1 ] || must 'the primary has a processor of its own' give_primary_own_processor
 for round in $(seq "${BENCH_ROUNDS:-30}"); do
     must "round $round: throughput" measure_throughput
     [ $((round % 5)) != 0 ] || [ "${BENCH_SHAM:-0}" != 0 ] || must "round $round: processor time" measure_processor_time

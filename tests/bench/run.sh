@@ -11,7 +11,7 @@
 #     BENCH_POOLED_N=20                 runs of each fault with 150 connections through PgBouncer (pooled.sh)
 #     BENCH_FLUSH_N=3                   failovers with flushes of 0, 10 and 20 ms (flushes.sh)
 #     BENCH_GOOD_DAY=1                  idle servers, short requests and a warm cache (good_day.sh)
-#     BENCH_ROUNDS=10                   runs of pgbench for the cost in throughput (price.sh)
+#     BENCH_ROUNDS=10                   runs of pgbench for the cost in throughput, of all members and of the primary alone (price.sh)
 #     BENCH_REGIONS='80 150'            round trips between two regions, for switchovers and the loss of one (regions.sh)
 #     BENCH_CUTOVERS=3                  cutovers from Patroni to new hosts (cutover.sh)
 #
@@ -70,6 +70,7 @@ measure_published() {
     measure "${BENCH_FLUSH_N:-3}" flushes.sh
     measure "${BENCH_GOOD_DAY:-1}" good_day.sh
     measure "${BENCH_ROUNDS:-10}" price.sh BENCH_ROUNDS="${BENCH_ROUNDS:-10}"
+    measure "${BENCH_ROUNDS:-10}" price.sh BENCH_ROUNDS="${BENCH_ROUNDS:-10}" BENCH_OWN_HOST=1
     measure 4 regions.sh
     measure "${BENCH_CUTOVERS:-3}" cutover.sh
 }
