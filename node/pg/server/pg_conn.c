@@ -336,14 +336,17 @@ static bool is_of_our_cluster(struct hand *h, PGconn *c, enum pg_conn_kind kind,
     return false;
 }
 
+/* The rights are tested in aggregates.  As conditions they could be tested before the names, for thousands of functions,
+ * while applications wait to log in to a new primary. */
 bool pg_conn_may(struct hand *h, PGconn *c, int timeout_ms, bool worker)
 {
     static const char sql[] =
         "SELECT pg_has_role('pg_monitor', 'USAGE') AND pg_has_role('pg_signal_backend', 'USAGE')"
-        " AND pg_has_role('pg_checkpoint', 'USAGE') AND NOT EXISTS (SELECT FROM pg_proc WHERE proname IN (" PG_CONN_FUNCTIONS ")"
-        "  AND pronamespace = 'pg_catalog'::regnamespace AND NOT has_function_privilege(oid, 'EXECUTE'))"
-        " AND NOT EXISTS (SELECT FROM pg_class WHERE relname IN (" PG_CONN_VIEWS ")"
-        "  AND relnamespace = 'pg_catalog'::regnamespace AND NOT has_table_privilege(oid, 'SELECT')) AS may";
+        " AND pg_has_role('pg_checkpoint', 'USAGE')"
+        " AND (SELECT bool_and(has_function_privilege(oid, 'EXECUTE')) FROM pg_proc"
+        "  WHERE proname IN (" PG_CONN_FUNCTIONS ") AND pronamespace = 'pg_catalog'::regnamespace)"
+        " AND (SELECT bool_and(has_table_privilege(oid, 'SELECT')) FROM pg_class"
+        "  WHERE relname IN (" PG_CONN_VIEWS ") AND relnamespace = 'pg_catalog'::regnamespace) AS may";
     PGresult *r = pg_conn_repeat(h, c, sql, timeout_ms, worker);
     bool may = pg_conn_bool(r, 0, "may") || pg_conn_result(h, r, NULL, 0) == PG_CONN_LOCKED; /* not known */
     PQclear(r);
