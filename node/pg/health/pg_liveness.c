@@ -389,9 +389,11 @@ void *pg_probe_writer(void *hand)
             forget_write(h, &t.write);
             close_session(&t.late);
         }
+
+        /* A standby keeps its session through a promotion. */
         if (phase == PG_PRIMARY || (phase == PG_RECOVERY && !t.current.conn))
             probe_once(h, &t, phase);
-        else if (phase != PG_RECOVERY) /* A standby keeps its session for a promotion. */
+        else if (phase != PG_RECOVERY && phase != PG_PROMOTING)
             close_session(&t.current);
         pg_liveness_rest(h, HAND_NUDGE_WRITER, phase == PG_RECOVERY ? KEEP_EVERY_MS : WRITE_EVERY_MS);
     }

@@ -86,11 +86,15 @@ struct status {
     char why[PG_DETAIL_SIZE];
 };
 
-static void status_close(struct status *s)
+/* The session outlasts a promotion, because a new one would compete with the logins of the waiting applications. */
+static void status_close(struct status *s, enum pg_phase phase)
 {
-    PQfinish(s->sql);
+    if (phase != PG_PROMOTING) {
+        PQfinish(s->sql);
+        s->sql = NULL;
+    }
     PQfinish(s->walsender);
-    s->sql = s->walsender = NULL;
+    s->walsender = NULL;
     s->heard[0] = '\0';
     s->commits = (struct pg_commits){0};
     s->flush_wait = (struct pg_flush_wait){0};
@@ -605,7 +609,7 @@ void *pg_probe_status(void *hand)
         if (s.turn % SLOW_TURNS == 0)
             pg_process_timeline_max(s.h, &top);
         if (!pg_liveness_check(phase))
-            status_close(&s);
+            status_close(&s, phase);
         else if (is_preflight_due(&s))
             preflight(&s, phase);
         test_space(&s);
@@ -631,7 +635,7 @@ void *pg_probe_status(void *hand)
             s.settled = false;
         }
     }
-    status_close(&s);
+    status_close(&s, PG_NONE);
     pg_cancel_log_close(s.h, &s.cancels);
     file_close(s.file_events);
     pg_work_watch_join(watch);
