@@ -3,7 +3,8 @@
 #
 #     tests/bench/good_day.sh [MEASUREMENT...]     by default all three:
 #
-#     idle        processor time of idle servers, with PostgreSQL, and of a primary with BENCH_SESSIONS (2000) idle sessions
+#     idle        processor time of idle servers, with PostgreSQL, and of a primary with BENCH_SESSIONS (2000) idle sessions;
+#                 the write outage of its switchover, beside a fast shutdown of PostgreSQL alone
 #     requests    requests that fail in four switchovers, with a connection for each
 #     cache       reads in the third second after a failover, on a disk with 500 operations a second
 #

@@ -21,10 +21,10 @@ core_percent() { awk -v us=$(($(used_us "$1") - $2)) -v s="$idle_s" 'BEGIN { pri
 calm_down() { sleep 6; } # The agents probe five times as often for 5 s after a change.
 
 measure_idle() {
-    local primary_us standby_us began
+    local primary_us standby_us max_connections=$((sessions * 5 / 4 + 20))
     must 'cgroup v2 is available' [ -n "$cgroup" ]
     ulimit -n $((sessions + 1024))
-    live_cluster --set "pg.max_connections=$((sessions * 5 / 4 + 20))" --set scrub_every=0
+    live_cluster --set "pg.max_connections=$max_connections" --set scrub_every=0
     begin_with_db1 1
 
     calm_down
@@ -33,20 +33,57 @@ measure_idle() {
     record 'idle primary, % of a core' "$(core_percent db1 "$primary_us")"
     record 'idle standby, % of a core' "$(core_percent db2 "$standby_us")"
 
-    printf '%s\n' '\sleep 600 s' >"$work/idle.sql"
-    run_in_background wit1 idle.txt "$PG_BIN/pgbench" -n -c "$sessions" -j 4 -t 1 -f "$work/idle.sql" \
-        "host=${ADDRESS[db1]} user=app dbname=app sslmode=disable gssencmode=disable"
-    must "$sessions sessions are open" await 120 has_all_sessions
+    open_sessions db1
     calm_down
     primary_us=$(used_us db1)
     sleep "$idle_s"
     record "primary with $sessions idle sessions, % of a core" "$(core_percent db1 "$primary_us")"
 
+    time_switchover
+    time_plain_shutdown "$max_connections"
+}
+open_sessions() { # host
+    printf '%s\n' '\sleep 600 s' >"$work/idle.sql"
+    run_in_background wit1 idle.txt "$PG_BIN/pgbench" -n -c "$sessions" -j 4 -t 1 -f "$work/idle.sql" \
+        "host=${ADDRESS[$1]} user=app dbname=app sslmode=disable gssencmode=disable"
+    must "$sessions sessions are open" await 120 has_all_sessions "$1"
+}
+has_all_sessions() { [ "$(sql "$1" "SELECT numbackends FROM pg_stat_database WHERE datname = 'app'")" -ge "$sessions" ]; } # host
+
+time_switchover() {
+    local began outage_ms
+    must 'a client writes' writer_start wit1
+    sleep 1 # The drain would wait for a session that has just begun.
+
     began=$(clock)
     switch_over db2
     record "switchover with $sessions idle sessions, ms" $((($(clock) - began) / 1000))
+
+    must 'the client writes again' await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)"
+    read -r outage_ms _ < <(outage "$began" "$(clock)")
+    record 'its write outage, ms' "${outage_ms%.*}"
+    prove
 }
-has_all_sessions() { [ "$(sql db1 "SELECT numbackends FROM pg_stat_database WHERE datname = 'app'")" -ge "$sessions" ]; }
+
+# The witness's host runs a PostgreSQL without pgmesh. Like a switchover, its shutdown follows a checkpoint.
+time_plain_shutdown() { # max_connections
+    local data=$work/wit1/data postmaster began
+    must 'the cluster is healthy again' await 60 settled 1
+    as_postgres "$PG_BIN/initdb" -k -N -A trust -D "$data" >/dev/null
+    echo 'host app app all trust' >>"$data/pg_hba.conf"
+    on_host wit1 setpriv --reuid=postgres --regid=postgres --init-groups \
+        "$PG_BIN/postgres" -D "$data" -h "${ADDRESS[wit1]}" -k "$work/wit1" -N "$1" </dev/null >"$work/log/plain.txt" 2>&1 &
+    postmaster=$!
+    must 'a plain server starts' await 30 "$PG_BIN/pg_isready" -q -h "$work/wit1" -U postgres
+    make_ledger wit1
+    open_sessions wit1
+    sql wit1 CHECKPOINT
+
+    began=$(clock)
+    kill -INT "$postmaster"
+    must 'it shuts down' wait "$postmaster"
+    record 'a fast shutdown with as many and no tool, ms' $((($(clock) - began) / 1000))
+}
 
 measure_requests() {
     local sslmode to
