@@ -140,7 +140,7 @@ bool hand_runs(struct hand *h)
 
 bool hand_is_loading_settings(struct hand *h)
 {
-    return hand_runs(h) && hand_sample(h).verified_us == 0;
+    return h->postmaster != 0 && hand_sample(h).verified_us == 0;
 }
 
 bool hand_is_down(struct hand *h)

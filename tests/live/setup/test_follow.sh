@@ -71,6 +71,10 @@ expect 'the restart is not called needless' refuses 'systemctl restart' pgmesh_a
 expect 'the cutover warns of it' await 30 says 'db1 still runs with the previous value of max_files' pgmesh_as wit1 cutover --dry-run
 must 'it is set back' logged set.txt pgmesh_as wit1 set max_files_per_process=1000
 expect 'then no restart is pending' await 20 answers_without wit1 'restart its service' status
+echo 'pg.work_mem = 7MB' >>"$work/mesh/db2/node.conf"
+must 'an agent is reloaded' "$LIVE_BIN/pgmesh-guard" --reload "$(guard_of db2)"
+expect '... and its server then has the new setting' [ "$(sql db2 'SHOW work_mem')" = 7MB ]
+must '... and both go on following' await 60 all_are streaming
 echo 'host all clerk all md5' >>"$work/db1/data/pg_hba.conf"
 sql db1 'SELECT pg_reload_conf()' >/dev/null
 has_rule() { [ "$(sql db1 "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{clerk}'")" = 1 ]; }
