@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "mesh/io/config/hba_rule.h"
 #include "node/connect/pg_tls.h"
 #include "node/pg/state/hand_setup.h"
 #include "node/pg/state/pg_hba_gate.h"
@@ -103,13 +104,27 @@ size_t pg_config_hba(char *out, size_t size, const struct config *c, const struc
 
 bool pg_config_ignores_rules(const char *generated, const char *rules)
 {
-    /* Every release has written these words above the rules that it took from files. */
-    static const char HEADING[] = "the adopted directory's pg_hba.conf\n";
-    /* Those may all be from pg_hba_file.  That can be a copy of `rules`, but then it has the last of initdb's too. */
-    static const char INITDBS[] =
-        "\nhost    replication     all             ::1/128                 scram-sha-256\n";
+    static const char *const initdbs[] = {
+        "\nlocal   all             all                                     peer\n",
+        "\nhost    all             all             127.0.0.1/32            scram-sha-256\n",
+        "\nhost    all             all             ::1/128                 scram-sha-256\n",
+        "\nlocal   replication     all                                     peer\n",
+        "\nhost    replication     all             127.0.0.1/32            scram-sha-256\n",
+        "\nhost    replication     all             ::1/128                 scram-sha-256\n"};
+    uint32_t n_rules, n_initdbs = 0, n_in_force = 0;
 
-    return strstr(generated, HEADING) == NULL || (strstr(rules, INITDBS) && !strstr(generated, INITDBS));
+    /* Every release has written these words above the rules that it took from files. */
+    if (strstr(generated, "the adopted directory's pg_hba.conf\n") == NULL)
+        return true;
+
+    /* Those may all be from pg_hba_file.  That can be an edited copy, so a file with the owner's rules counts as read. */
+    hba_rules_digest(rules, &n_rules);
+    for (size_t i = 0; i < sizeof initdbs / sizeof *initdbs; i++)
+        if (strstr(rules, initdbs[i]) != NULL) {
+            n_initdbs++;
+            n_in_force += strstr(generated, initdbs[i]) != NULL;
+        }
+    return n_initdbs == n_rules && n_in_force < n_initdbs;
 }
 
 /* Maps a certificate name to our roles.  A name is skipped if it begins with a slash, which PostgreSQL would

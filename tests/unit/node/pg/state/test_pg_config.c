@@ -363,8 +363,9 @@ START_TEST(hba_lines_come_in_order)
 }
 END_TEST
 
-#define INITDB_RULES \
-    "local all all peer\nhost    replication     all             ::1/128                 scram-sha-256\n"
+#define PEER_RULE "local   all             all                                     peer\n"
+#define LAST_RULE "host    replication     all             ::1/128                 scram-sha-256\n"
+#define INITDB_RULES "# TYPE\n" PEER_RULE LAST_RULE
 #define APP_RULE "host app app 10.0.0.0/8 scram-sha-256\n"
 static const struct {
     const char *from_files, *in_data_dir;
@@ -373,7 +374,10 @@ static const struct {
     {NULL, INITDB_RULES, true},
     {NULL, APP_RULE, true},
     {APP_RULE, INITDB_RULES, true},
+    {APP_RULE LAST_RULE, INITDB_RULES, true},
+    {"#" PEER_RULE LAST_RULE, INITDB_RULES, true},
     {APP_RULE INITDB_RULES, INITDB_RULES, false},
+    {APP_RULE, INITDB_RULES APP_RULE, false},
     {INITDB_RULES, INITDB_RULES APP_RULE, false},
     {APP_RULE, "local all all peer\n" APP_RULE, false},
 };
