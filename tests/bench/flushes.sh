@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The write outage after the loss of the primary's host, by the time that a flush takes on every disk, beside the last release.
 # The slope of the medians, from the shortest to the longest flush, is the number of flushes that a failover waits for in a row.
+# This tree is also measured with three servers, where the first commit waits for the other standby.
 #
 #     BENCH_FLUSH_MS='0 10 20'     milliseconds for one flush
 #     BENCH_FLUSH_N=3              runs with each
@@ -17,14 +18,15 @@ dir=$(cd "$dir" && pwd)
 for _ in $(seq "${BENCH_FLUSH_N:-3}"); do
     for ms in ${BENCH_FLUSH_MS:-0 10 20}; do rungs+=("flush_cut:$ms"); done
 done
-measure_build() { # name, directory of programs
-    local runs=$dir/flushes/$1/runs.jsonl
-    PGMESH_BUILD=$2 BENCH_OUT=$runs tests/bench/ladder/series.sh pgmesh 2 sync "${rungs[@]}" || failed=1
-    jq -cs --arg system "$1" '.[0].measured, (.[] | {$system, flush_ms: (.rung | ltrimstr("flush_cut:") | tonumber), gap_ms})' \
+measure_build() { # name, directory of programs, servers
+    local runs=$dir/flushes/$1/runs-$3.jsonl
+    PGMESH_BUILD=$2 BENCH_OUT=$runs tests/bench/ladder/series.sh pgmesh "$3" sync "${rungs[@]}" || failed=1
+    jq -cs --arg system "$1" '.[0].measured, (.[] | {$system, flush_ms: (.rung | ltrimstr("flush_cut:") | tonumber), servers, gap_ms})' \
         "$runs" >>"$dir/flushes.jsonl" || failed=1
 }
-measure_build released "$released"
-measure_build pgmesh "${PGMESH_BUILD:-build/default}"
+measure_build released "$released" 2
+measure_build pgmesh "${PGMESH_BUILD:-build/default}" 2
+measure_build pgmesh "${PGMESH_BUILD:-build/default}" 3
 
 jq -L tests/bench -rs 'include "page"; flushes' "$dir/flushes.jsonl" | tee "$dir/flushes.txt" || failed=1
 exit "$failed"

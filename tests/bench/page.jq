@@ -123,9 +123,9 @@ def beside_release($what; cell): [$what, (("pgmesh", "released") as $s | map(sel
 def flushes_in_a_row: group_by(.flush_ms) | map([.[0].flush_ms, (map(.gap_ms) | rank(50))])
     | if length < 2 then "–" else (last[1] - first[1]) / (last[0] - first[0]) | round end;
 def flushes: (["delay of each flush", "pgmesh", "last release"] | @tsv),
-    (map(select(.flush_ms)) | select(. != [])
-     | (group_by(.flush_ms)[] | beside_release("\(.[0].flush_ms) ms"; map(.gap_ms) | "\(rank(50) | human) (\(max | human)); n = \(length)")),
-       beside_release("flushes in a row, by the slope"; flushes_in_a_row));
+    (map(select(.flush_ms)) | group_by(.servers)[] | (if .[0].servers == 3 then ", with three servers instead" else "" end) as $layout
+     | (group_by(.flush_ms)[] | beside_release("\(.[0].flush_ms) ms\($layout)"; map(.gap_ms) | "\(rank(50) | human) (\(max | human)); n = \(length)")),
+       beside_release("flushes in a row, by the slope\($layout)"; flushes_in_a_row));
 # The manual describes the present release only.
 def without_release: split("\t")[:2] | @tsv;
 def good_day: (["measurement", "pgmesh", "last release"] | @tsv),
