@@ -50,27 +50,43 @@ open_sessions() { # host
 }
 has_all_sessions() { [ "$(sql "$1" "SELECT numbackends FROM pg_stat_database WHERE datname = 'app'")" -ge "$sessions" ]; } # host
 
+# A direct client may reconnect and write while the drain ends the other sessions. A local port makes its clients wait.
 time_switchover() {
-    local began outage_ms
-    must 'a client writes' writer_start wit1
+    local began began_ms outage_ms
+    must 'a client writes directly' writer_start wit1
+    must 'a pool writes through a local port' start_pool
     sleep 1 # The drain would wait for a session that has just begun.
 
-    began=$(clock)
+    began=$(clock) began_ms=$(wall_ms)
     switch_over db2
     record "switchover with $sessions idle sessions, ms" $((($(clock) - began) / 1000))
 
     must 'the client writes again' await 30 acks_after "${WRITER_LOGS[0]}" "$(clock)"
+    must 'so does the pool' await 30 driver_writes_since psycopg "$(wall_ms)"
     read -r outage_ms _ < <(outage "$began" "$(clock)")
-    record 'its write outage, ms' "${outage_ms%.*}"
+    record 'its write outage for a direct client, ms' "${outage_ms%.*}"
+    record 'its write outage through a local port, ms' "$(driver_slowest_since psycopg "$began_ms")"
+    kill "${DRIVER_PID[psycopg]}"
     prove
 }
+start_pool() {
+    make_driver_table db1
+    start_relay wit1
+    await 30 fetch_join_token lux && join_host wit1 --local-port 5000 && start_host wit1 &&
+        await 30 in_net wit1 psql -Xq 'host=localhost port=5000 user=app' -c '' 2>/dev/null || return 1
+    start_driver wit1 psycopg 5000
+    await 30 driver_writes_since psycopg 0 2>/dev/null
+}
 
-# The witness's host runs a PostgreSQL without pgmesh. Like a switchover, its shutdown follows a checkpoint.
+# The witness's host runs a PostgreSQL without pgmesh, but also with TLS.
+# Like a switchover, its shutdown follows a checkpoint.
 time_plain_shutdown() { # max_connections
-    local data=$work/wit1/data postmaster began
+    local data=$work/wit1/data file postmaster began
     must 'the cluster is healthy again' await 60 settled 1
     as_postgres "$PG_BIN/initdb" -k -N -A trust -D "$data" >/dev/null
     echo 'host app app all trust' >>"$data/pg_hba.conf"
+    echo 'ssl = on' >>"$data/postgresql.conf"
+    for file in server.crt server.key; do cp -p "$work/db2/data/$(sql db2 'SHOW ssl_key_file')" "$data/$file"; done
     on_host wit1 setpriv --reuid=postgres --regid=postgres --init-groups \
         "$PG_BIN/postgres" -D "$data" -h "${ADDRESS[wit1]}" -k "$work/wit1" -N "$1" </dev/null >"$work/log/plain.txt" 2>&1 &
     postmaster=$!
