@@ -67,7 +67,7 @@ one_run() { # fault, number
         {$system, $fault, $durability, $run, $outage_ms, $from, $to, failover: ($after > $before), last_ack_ms: $last}
         + (if $how == null then {} else {phases: ($how.phases + {route_ms: (($back - ($how.ready_us - $at)) / 1000)})} end)' \
         >>"$out"
-    [ -z "${BENCH_DRIVERS:-}" ] || after_fault "$fault" "$at_wall" "$ms" || not_ok "$fault: a driver did not recover"
+    [ -z "${BENCH_DRIVERS:-}" ] || after_fault "$fault" "$at_wall" "$ms" $((at_wall + to - at_us)) || not_ok "$fault: a driver did not recover"
     "mend_$fault" || return 1
     last_start_us=$(clock)
     await 90 in_order

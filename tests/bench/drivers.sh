@@ -33,15 +33,22 @@ start_drivers() { # the function that starts the proxy
 }
 
 # Called by common.sh while the fault still lasts. A worker that hangs writes no line, so all four must be seen again.
-after_fault() { # fault, its time in microseconds, the outage of our own client in ms
+after_fault() { # fault, its time in microseconds, the outage of our own client in ms, its end in microseconds
     local driver since=$(($2 / 1000))
     await 60 all_drivers_write_since "$(wall_ms)" || return 1
     await 60 all_workers_write || return 1
     for driver in "${drivers[@]}"; do
         jq -cn --arg system "$system" --arg fault "$1" --arg driver "$driver" --argjson own_ms "$3" \
             --argjson slowest_ms "$(driver_slowest_since "$driver" "$since")" --argjson errors "$(driver_errors_since "$driver" "$since")" \
-            '{$system, driver_fault: $fault, $driver, $own_ms, $slowest_ms, $errors}' >>"$out"
+            --argjson later_ms "$(list_delays "$driver" "$since" $(($4 / 1000)))" \
+            '{$system, driver_fault: $fault, $driver, $own_ms, $slowest_ms, $errors, $later_ms}' >>"$out"
     done
+}
+# For each worker, by how much its slowest insert ended later than the outage of our own client.
+list_delays() { # driver, time of the fault in ms, end of that outage in ms
+    awk -v since="$2" -v own="$3" '
+        $1 == "ok" && $3 >= since && $3 - $2 > longest[$4] { longest[$4] = $3 - $2; delay[$4] = $3 - own }
+        END { for (worker in delay) print delay[worker] }' "$work/log/$1.txt" | jq -cs sort
 }
 all_workers_write() {
     local driver

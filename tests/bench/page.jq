@@ -123,7 +123,7 @@ def beside_release($what; cell): [$what, (("pgmesh", "released") as $s | map(sel
 def flushes_in_a_row: group_by(.flush_ms) | map([.[0].flush_ms, (map(.gap_ms) | rank(50))])
     | if length < 2 then "–" else (last[1] - first[1]) / (last[0] - first[0]) | round end;
 def flushes: (["delay of each flush", "pgmesh", "last release"] | @tsv),
-    (map(select(.flush_ms)) | group_by(.servers)[] | (if .[0].servers == 3 then ", with three servers instead" else "" end) as $layout
+    (map(select(.flush_ms)) | group_by(.servers)[] | (if .[0].servers == 3 then ", three servers" else "" end) as $layout
      | (group_by(.flush_ms)[] | beside_release("\(.[0].flush_ms) ms\($layout)"; map(.gap_ms) | "\(rank(50) | human) (\(max | human)); n = \(length)")),
        beside_release("flushes in a row, by the slope\($layout)"; flushes_in_a_row));
 # The manual describes the present release only.
@@ -146,6 +146,12 @@ def drivers_side_by_side: driver_groups as $g | ([$g[][0].driver] | unique) as $
        | [($f | fault_name), ($s | system_name), (map(length) | min),
           ($drivers[] as $d | [.[][] | select(.driver == $d).slowest_ms] | if . == [] then "–" else "\(rank(50)) (\(max))" end),
           ([.[][].errors] | max)] | @tsv);
+# By how much the first and the last of a pool's connections write later than our own client.
+def driver_delays: (map(select(.system == "pgmesh" and .later_ms)) | driver_groups) as $g | ([$g[][0].driver] | unique) as $drivers
+    | (["fault", ($drivers[] | driver_name)] | @tsv),
+      (faults[] as $f | [$g[][] | select(.driver_fault == $f)] | select(. != [])
+       | [($f | fault_name), ($drivers[] as $d | map(select(.driver == $d).later_ms)
+           | if . == [] then "–" else "\(map(first) | rank(50)) to \(map(last) | rank(50))" end)] | @tsv);
 # For each fault and system: the median of its slowest driver, and the worst run of any.
 def drivers_glance: driver_groups as $g | [systems[] as $s | select(any($g[]; .[0].system == $s)) | $s] as $have
     | (["Failure, with ordinary drivers", ($have[] | system_name + (if startswith("pgmesh") then ", local port" else ", HAProxy" end))] | @tsv),

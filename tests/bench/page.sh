@@ -29,7 +29,7 @@ markdown() { # columns of words: the same as a table
     printf '\n'
     query commits | columns
     printf '\n'
-    for table in flushes good_day drivers pooled pooled_price hops idle_port regions region_losses region_traffic kubernetes cutover rejoins ladder; do query "$table" | columns && printf '\n'; done
+    for table in flushes good_day drivers driver_delays pooled pooled_price hops idle_port regions region_losses region_traffic kubernetes cutover rejoins ladder; do query "$table" | columns && printf '\n'; done
     query 'proofs, pooled_proof'
 } >"$to/summary.txt"
 
@@ -60,10 +60,11 @@ section() { # title, query, columns of words, caption: left out if nothing was m
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
     section 'Phases of a failover' phases 1 'Median milliseconds, as the new primary saw them.'
     printf '![Median phases of a failover](../images/phases.svg)\n\n'
-    section 'Failover on slow disks' 'flushes | without_release' 1 "Time without writes after the primary's cable is pulled, as median (maximum), with two servers and a witness."
+    section 'Failover on slow disks' 'flushes | without_release' 1 "Time without writes after the primary's cable is pulled, as median (maximum). The cluster has two servers and a witness, unless a row says otherwise."
     section 'A bad day' ladder_excerpt 1 "The longest time without a commit, in seconds. Open sessions survive unless a cell says otherwise, or there is a failover. $(query ladder_origin)"
     section 'Rejoining at real size' rejoins 3 'Seconds until the server is a synchronous standby again, and milliseconds without writes, under pgbench.'
     section 'Ordinary drivers' drivers_side_by_side 2 'Milliseconds that the slowest insert took, with its retries, as median (maximum), and the most errors of any pool of four connections.'
+    section 'Delay of the drivers' driver_delays 1 "Milliseconds from our own client's first commit to that of a pool's first and last connection, as medians of the same runs."
     section 'Pooled connections' pooled 2 "Three drivers send 30 requests a second over 150 connections to PgBouncer, and never retry. Counts are for one fault, as mean (maximum). A *later* request began over 50 ms after the fault. $(query pooled_origin)"
     section "Cost of PgBouncer's test" pooled_price 1 'Medians for one client, through PgBouncer and the local port, in the same run. On a real network, the test costs one round trip to the primary.'
     section 'Cost of the local port' hops 1 'Medians for one client without TLS. The CPU time is that of the proxy alone.'
