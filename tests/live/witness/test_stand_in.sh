@@ -14,6 +14,7 @@ live_network
 must 'each voter gets a disk' make_disks db1 db2 wit1
 live_init --durability strict
 move_votes_to_disks db1 db2 wit1
+started=$(clock)
 start_all
 must 'a whole cluster lists the witness, and sends it no WAL' await 90 is_at_rest
 must 'the application makes its table' make_ledger "$leader"
@@ -35,8 +36,9 @@ sql "$leader" "CREATE TABLE secrets AS SELECT 'for-your-eyes-only' FROM generate
 expect "the primary's WAL shows the rows" grep -rqa for-your-eyes-only "$work/$leader/data/pg_wal"
 expect "the witness's disk does not" not grep -rqa for-your-eyes-only "$work/wit1"
 
-# The log has that megabyte and at most a segment more. It has grown for at least a second, and at most since the cable was pulled.
-bound_time_left() { echo 2 $((68 * ($(clock) - since) / 1000000)); }
+# The log has that megabyte and at most a segment more. It has grown for at least a second, and at most since the witness's start,
+# because the log need not be empty at rest.
+bound_time_left() { echo 2 $((68 * ($(clock) - started) / 1000000)); }
 expect 'a metric says how long the log will last' await 10 agrees 0 bound_time_left 'read_metric pgmesh_witness_log_left_seconds'
 expect '... how much it holds' await 10 agrees 0 'echo 1000000 20000000' 'read_metric pgmesh_witness_log_used_bytes'
 expect '... and how large it is' await 10 agrees 1048576 'stat -c %s "$work"/wit1/wal/*.wal' 'read_metric pgmesh_witness_log_size_bytes'
