@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/system/log.h"
+#include "mesh/io/util/clock.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_files.h"
@@ -95,7 +95,7 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
     uint32_t ended = MAX(MAX(r->followed.newest, r->followed.timeline), pg_restore_saved_find_timeline(r));
 
     if (r->to_us != 0 || !r->followed.is_latest)
-        pg_restores_add(&r->restores, (struct pg_restores_entry){time(NULL), ended});
+        pg_restores_add(&r->restores, pg_restores_make_entry(clock_wall_us(), ended));
 
     hand_files_as_postgres(r->h, true);
     bool is_written = pg_restores_add_known(&r->restores, fresh, made->timeline) &&

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
 #include "mesh/io/system/procfs.h"
+#include "mesh/io/util/clock.h"
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/datadir/pg_dir.h"
@@ -500,7 +500,7 @@ bool pg_restore_record(struct hand *h, const struct pg_dir_copy *c, const struct
 
     if (!read_restores(stopped->timeline, err))
         return false;
-    pg_restores_add(&job.restores, (struct pg_restores_entry){time(NULL), stopped->timeline});
+    pg_restores_add(&job.restores, pg_restores_make_entry(clock_wall_us(), stopped->timeline));
 
     hand_files_as_postgres(h, true);
     bool ok =

@@ -9,8 +9,9 @@
 #include "mesh/io/util/file.h"
 #include "policy/wal_name.h"
 
-/* Archives contain this text, so it must never change. */
-#define MARK "# a restore at %lld ended timeline %u\n"
+/* Archives contain this text, so it may only grow at its end.  Earlier releases omit the microseconds of both forms. */
+#define MARK  "# a restore at %lld ended timeline %u (+%u us)\n"
+#define ENTRY "%lld %u %u\n"
 
 enum { HISTORY_NAME_SIZE = 32 };
 
@@ -42,6 +43,16 @@ bool pg_restores_read_id(const char *data_dir, struct pg_data_id *out)
     return out->system_id != 0 && out->data_id != 0;
 }
 
+struct pg_restores_entry pg_restores_make_entry(int64_t wall_us, uint32_t ended)
+{
+    return (struct pg_restores_entry){wall_us / 1000000, ended, (uint32_t)(wall_us % 1000000)};
+}
+
+static bool is_later(struct pg_restores_entry a, struct pg_restores_entry b)
+{
+    return a.wall_s != b.wall_s ? a.wall_s > b.wall_s : a.us > b.us;
+}
+
 void pg_restores_add(struct pg_restores *list, struct pg_restores_entry entry)
 {
     for (int i = 0; i < list->n; i++)
@@ -55,21 +66,21 @@ void pg_restores_add(struct pg_restores *list, struct pg_restores_entry entry)
     }
 
     int at = list->n++;
-    for (; at > 0 && list->of[at - 1].wall_s > entry.wall_s; at--)
+    for (; at > 0 && is_later(list->of[at - 1], entry); at--)
         list->of[at] = list->of[at - 1];
     list->of[at] = entry;
 }
 
 static void add_lines(struct pg_restores *list, const char *text, bool is_history)
 {
-    struct pg_restores_entry entry;
     char line[80];
 
     for (const char *at = text; *at; at += *at == '\n') {
+        struct pg_restores_entry entry = {0};
         int n = (int)strcspn(at, "\n");
 
         snprintf(line, sizeof line, "%.*s", n, at);
-        if (sscanf(line, is_history ? MARK : "%lld %u", &entry.wall_s, &entry.ended) == 2)
+        if (sscanf(line, is_history ? MARK : ENTRY, &entry.wall_s, &entry.ended, &entry.us) >= 2)
             pg_restores_add(list, entry);
         at += n;
     }
@@ -103,7 +114,7 @@ bool pg_restores_add_known(struct pg_restores *list, const char *data_dir, uint3
 uint32_t pg_restores_find_timeline(const struct pg_restores *list, int64_t wall_us)
 {
     for (int i = 0; i < list->n; i++)
-        if (list->of[i].wall_s > wall_us / 1000000)
+        if (is_later(list->of[i], pg_restores_make_entry(wall_us, 0)))
             return list->of[i].ended;
     return 0;
 }
@@ -119,7 +130,7 @@ static bool write_list(const struct pg_restores *list, const char *fresh, struct
 
     bool ok = fprintf(f, "%" PRIu64 " %" PRIu64 "\n", id.system_id, id.data_id) > 0;
     for (int i = 0; ok && i < list->n; i++)
-        ok = fprintf(f, "%lld %u\n", list->of[i].wall_s, list->of[i].ended) > 0;
+        ok = fprintf(f, ENTRY, list->of[i].wall_s, list->of[i].ended, list->of[i].us) > 0;
     ok = ok && fputs(end, f) >= 0;
 
     ok = fclose(f) == 0 && ok && file_path(path, fresh, PG_RESTORES_FILE) &&
@@ -136,7 +147,7 @@ static bool mark_history(const struct pg_restores *list, const char *fresh, uint
     bool ok = file != NULL;
 
     for (int i = 0; ok && i < list->n; i++) {
-        snprintf(mark, sizeof mark, MARK, list->of[i].wall_s, list->of[i].ended);
+        snprintf(mark, sizeof mark, MARK, list->of[i].wall_s, list->of[i].ended, list->of[i].us);
         ok = strstr(inherited, mark) || fputs(mark, file) >= 0;
     }
 

@@ -5,7 +5,7 @@
  * reports that to the core as the system identifier.  Clones, rewinds and backups copy the file.  Its lines are:
  *
  *   SYSTEM_ID DATA_ID
- *   SECONDS TIMELINE                             for each restore, oldest first: its time and the timeline it ended
+ *   SECONDS TIMELINE MICROSECONDS                for each restore, oldest first: its time and the timeline it ended
  *   # system DATA_ID ended on timeline N at LSN  the data last replaced (node/pg/upgrade/pg_upgrade_end.h)
  *
  * A backup has only the restores before it, and a new cluster has only the archive besides.  So each restore also lists
@@ -29,6 +29,7 @@ struct pg_restores {
     struct pg_restores_entry {
         long long wall_s;
         uint32_t ended; /* the timeline that the cluster was on until then */
+        uint32_t us;    /* past wall_s */
     } of[PG_RESTORES_MAX];
 };
 
@@ -40,6 +41,9 @@ static inline uint64_t pg_restores_map_id(struct pg_data_id id, uint64_t system_
 {
     return system_id == id.system_id ? id.data_id : system_id;
 }
+
+/* Describes a restore that ended a timeline at `wall_us`. */
+struct pg_restores_entry pg_restores_make_entry(int64_t wall_us, uint32_t ended);
 
 /* These add to the list what it does not have yet: one restore, those in the text of a history file, or those that a
  * data directory on `timeline` knows of.  The last returns false if a file exists but is unreadable. */
