@@ -34,7 +34,8 @@ cascades() { [ "$(field db4 '.members[] | select(.name == "db4") | .upstream')" 
 has_received() { [ "$(sql db4 "SELECT pg_last_wal_receive_lsn() - '0/0' >= $1")" = t ]; } # bytes of WAL
 measure_traffic() {
     local sent wal_before wal_after
-    await 60 cascades || return 1
+    # A standby that gets no WAL for 3 s while it changes its upstream tries again a minute later.
+    await 90 cascades || return 1
     sent=$(count_bytes_to_america) wal_before=$(count_wal_bytes)
     sql db1 "CREATE TABLE bulk AS SELECT repeat('x', 1000) FROM generate_series(1, 20000)"
     wal_after=$(count_wal_bytes)
