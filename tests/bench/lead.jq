@@ -18,7 +18,7 @@ def throughput_change: map(select(.price == "throughput" and .system == "pgmesh"
 def lead: ["question", "pgmesh", "Patroni"],
     ["[How long do writes stop when the primary's host is lost?](#ordinary-drivers)", slowest_driver("host_cut"; "pgmesh", "patroni-fastest")],
     ["[How long in a planned switchover?](#ordinary-drivers)", slowest_driver("switchover"; "pgmesh", "patroni-fastest")],
-    ["[How long if the host is lost while each flush takes 300 ms?](#a-bad-day)", usual_rung("flush_cut:300"; "pgmesh", "patroni")],
+    ["[How long if the host is lost while each flush takes 300 ms?](#a-bad-day)", usual_rung("flush_cut:300"; "pgmesh", "patroni-fastest")],
     ["[How many acknowledged rows were lost?](#data-integrity)", rows_lost("pgmesh", "patroni-fastest")],
     ["[How does throughput change, with all members on one machine?](#throughput)", throughput_change, "not measured"]
     | @tsv;

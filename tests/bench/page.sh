@@ -54,7 +54,7 @@ section() { # title, query, columns of words, caption: left out if nothing was m
 } >"$to/headline.md"
 
 {
-    section 'Five figures' lead 1 'Each question links to the table that has its runs and its spread. Patroni has its fastest timeouts, but its default ones in the third row.'
+    section 'Five figures' lead 1 'Each question links to the table that has its runs and its spread. Patroni has its fastest timeouts.'
     printf '%s\n\n' "$(query machine)"
     printf '## Write outage\n\n%s\n\n' 'The client tries all servers at once.'
     printf '![The outage of each run, on a logarithmic scale](../images/outage.svg)\n\n'
