@@ -505,6 +505,12 @@ static enum pg_outcome step_create(struct hand *h, enum pg_step step)
 
 enum pg_outcome pg_perform_step(struct hand *h, enum pg_step step)
 {
+    struct problem why = {0};
+    bool uses_old_data =
+        step == STEP_START_STANDBY || step == STEP_START_SEALED || step == STEP_REWIND || step == STEP_CLONE;
+
+    if (uses_old_data && !pg_rebuild_inherit_data(h, &why))
+        return hand_fail(h, "%s", why.fact);
     if (hand_sample(h).promoted_by_hand && (step == STEP_FOLLOW || step == STEP_START_STANDBY))
         return hand_fail(h, "the server was promoted outside pgmesh, and must be rewound or re-cloned");
 

@@ -10,6 +10,7 @@
 #include "mesh/io/system/log.h"
 #include "mesh/io/util/clock.h"
 #include "mesh/io/util/text.h"
+#include "node/pg/datadir/pg_stamp.h"
 #include "node/pg/restore/pg_restore_choice.h"
 #include "node/pg/restore/pg_restore_files.h"
 #include "node/pg/restore/pg_restore_saved.h"
@@ -105,33 +106,38 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
            pg_restore_fail(r, "could not record the restore in \"%.160s\": %s", fresh, strerror(errno));
 }
 
-/* A restored server reads the pg_hba.conf in its data directory.  If the backup shows that the lost one did not, that file
- * would admit logins that nobody has declared.  An empty one takes its place, or a major upgrade would bring initdb's. */
-static bool drop_unused_rules(struct pg_restore_job *r)
+/* A restored cluster reads the pg_hba.conf in its data directories.  If a directory shows that the lost one did not, that
+ * file would admit logins that nobody has declared.  An empty one takes its place, or a major upgrade would bring initdb's. */
+static bool drop_unused_rules(struct hand *h, const char *data, struct problem *why)
 {
     static const char NO_RULES[] = "# The former rules were not in use, and are in pg_hba.conf.unused.\n";
     char generated[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
-    const char *fresh = r->copy.fresh;
-    struct problem why = {0};
 
-    if (!file_path(generated, fresh, "pgmesh_hba.conf") || !file_path(rules, fresh, "pg_hba.conf") ||
-        !file_path(unused, fresh, "pg_hba.conf.unused"))
-        return pg_restore_fail(r, "the path of the data directory is too long");
+    if (!file_path(generated, data, "pgmesh_hba.conf") || !file_path(rules, data, "pg_hba.conf") ||
+        !file_path(unused, data, "pg_hba.conf.unused"))
+        return problem_fact(why, "the path of the data directory is too long");
 
-    hand_files_as_postgres(r->h, true);
+    hand_files_as_postgres(h, true);
     char *text = file_read(generated, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
     char *own = file_read(rules, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
     bool is_unused = text != NULL && own != NULL && pg_config_ignores_rules(text, own);
-    bool ok = !is_unused || (file_rename(rules, unused, &why) &&
-                             file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, &why));
-    hand_files_as_postgres(r->h, false);
+    bool ok = !is_unused ||
+              (file_rename(rules, unused, why) && file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, why));
+    hand_files_as_postgres(h, false);
     free(text);
     free(own);
 
     if (ok && is_unused)
         log_event(LOG_LEVEL_INFO, "pg_hba-ignored",
                   "the lost cluster did not read its pg_hba.conf, so that file is now pg_hba.conf.unused");
-    return ok || pg_restore_fail(r, "%s", why.fact);
+    return ok;
+}
+
+bool pg_rebuild_inherit_data(struct hand *h, struct problem *why)
+{
+    bool is_inherited = h->config->bootstrap == CONFIG_BOOTSTRAP_RESTORE && pg_stamp_check(h).dir == 0;
+
+    return !is_inherited || drop_unused_rules(h, h->config->data_dir, why);
 }
 
 /* pgBackRest's archive-mode=off may be all that keeps a rehearsal out of the real repository, so it is not overridden. */
@@ -151,12 +157,15 @@ static void report_archiving_off(const struct hand *h)
 static bool run_restore(struct pg_restore_job *r)
 {
     struct pg_control control;
+    struct problem why = {0};
 
     while (!make_data(r, &control))
         if (!raise_max_prepared(r))
             return false;
 
-    if (!drop_unused_rules(r) || !record_restore(r, &control) || !pg_restore_backup_install(r, true))
+    if (!drop_unused_rules(r->h, r->copy.fresh, &why))
+        return pg_restore_fail(r, "%s", why.fact);
+    if (!record_restore(r, &control) || !pg_restore_backup_install(r, true))
         return false;
     pg_restore_backup_log_end(r, control.timeline);
     report_archiving_off(r->h);

@@ -12,10 +12,13 @@
 #include "node/pg/plan/pg_step.h"
 
 struct hand;
+struct problem;
 
 /* Tells whether this member has bootstrap = restore, and has not been initialized yet. */
 bool pg_rebuild_is_due(struct hand *h);
 /* Restores the backup for GOAL_INIT.  Returns OUTCOME_REACHED once PostgreSQL can be started on it. */
 enum pg_outcome pg_rebuild_run(struct hand *h);
+/* Prepares a standby's directory that has survived the lost cluster.  Its configuration files outlast a clone or a rewind. */
+bool pg_rebuild_inherit_data(struct hand *h, struct problem *why);
 
 #endif

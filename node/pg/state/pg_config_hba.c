@@ -113,12 +113,15 @@ bool pg_config_ignores_rules(const char *generated, const char *rules)
         "\nhost    replication     all             ::1/128                 scram-sha-256\n"};
     uint32_t n_rules, n_initdbs = 0, n_in_force = 0;
 
+    hba_rules_digest(rules, &n_rules);
+    if (n_rules == 0)
+        return false;
+
     /* Every release has written these words above the rules that it took from files. */
     if (strstr(generated, "the adopted directory's pg_hba.conf\n") == NULL)
         return true;
 
     /* Those may all be from pg_hba_file.  That can be an edited copy, so a file with the owner's rules counts as read. */
-    hba_rules_digest(rules, &n_rules);
     for (size_t i = 0; i < sizeof initdbs / sizeof *initdbs; i++)
         if (strstr(rules, initdbs[i]) != NULL) {
             n_initdbs++;

@@ -43,8 +43,8 @@ start_all
 must 'it serves, and the other one follows' await 120 whole 1
 for name in db1 db2; do
     expect "$name has what was there, and nothing else" [ "$(sql "$name" 'SELECT count(*), min(id), max(id) FROM ledger' app)" = '2000|1|2000' ]
+    expect "$name has the rules of the lost cluster" [ "$(list_rules "$name")" = "$rules" ]
 done
-expect 'the restored server has the rules of the lost cluster' [ "$(list_rules db1)" = "$rules" ]
 last=$(segment db1)
 expect 'the same stanza is written on' await 30 archived "$last"
 expect 'the next backup is made' backrest backup

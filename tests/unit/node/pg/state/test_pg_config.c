@@ -373,6 +373,7 @@ static const struct {
 } ignored_rows[] = {
     {NULL, INITDB_RULES, true},
     {NULL, APP_RULE, true},
+    {NULL, "# no rules\n", false},
     {APP_RULE, INITDB_RULES, true},
     {APP_RULE LAST_RULE, INITDB_RULES, true},
     {"#" PEER_RULE LAST_RULE, INITDB_RULES, true},
