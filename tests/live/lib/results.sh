@@ -75,9 +75,9 @@ within() {
 }
 # never SECONDS COMMAND...: it must not succeed for so long.
 never() {
-    local _until=$((SECONDS + $1)) _asked
+    local _until=$((${EPOCHREALTIME/./} + $1 * 1000000)) _asked
     shift
-    while _asked=${EPOCHREALTIME/./} && [ "$SECONDS" -lt "$_until" ]; do
+    while _asked=${EPOCHREALTIME/./} && [ "$_asked" -lt "$_until" ]; do
         if "$@"; then say "came true: $*"; return 1; fi
         pause_polling "$_asked" "$_asked"
     done
