@@ -5,7 +5,7 @@ cd "$(dirname "$0")/.." || exit 1
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 export PGMESH_RESULTS=$work/results.txt PGMESH_SLOWNESS=100 PGMESH_STRICT_CHECK=0
-unset CHECK_END LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS PGMESH_PASSED RESUME
+unset CHECK_END LIVE_SHARE LIVE_RETRY LIVE_REPEAT PGMESH_LIVE_LOGS PGMESH_PASSED RESUME
 failed=0
 
 expect() { # name, command...
@@ -113,6 +113,10 @@ echo '# DEEP' >>"$work/tree/tests/live/area/test_z.sh"
 LIVE_JOBS=1 counted '2 passed, 0 failed' 'an area, without its deep test' "${live[@]}" --area area
 expect 'the longest starts first' order_is 'y x'
 counted '1 passed, 0 failed' 'the deep test' "${live[@]}" --deep
+for name in {a..l}; do cp "$work/tree/tests/live/area"/test_{z,"$name"}.sh; done
+echo '# DIVIDED' >>"$work/tree/tests/live/area/test_a.sh"
+for share in {17..26}; do "${live[2]}" --share "$share"; done | sed -n 's/^# took .*test_\(.\)\.sh$/\1/p' | sort | tr -d '\n' >"$work/end"
+expect 'ten shares run each deep test once, and a divided one in each' [ "$(<"$work/end")" = aaaaaaaaaabcdefghijklz ]
 counted '0 passed, 1 failed' 'an unknown area' "${live[@]}" --area other
 counted '0 passed, 1 failed' 'a set without a test' "${live[@]}" --core
 

@@ -22,6 +22,9 @@ print_passed() { # name; false if it must be run
     cat "$PGMESH_PASSED/$1.txt"
 }
 
+# Passes on every tenth line if LIVE_SHARE is set, and otherwise all of them.
+take_share() { awk -v share="${LIVE_SHARE:-}" 'share == "" || NR % 10 == share % 10'; }
+
 # A background process ignores INT, so every signal is passed on as TERM. Each test then removes what it made.
 stop_jobs() {
     trap '' INT TERM HUP

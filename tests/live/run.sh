@@ -6,6 +6,7 @@
 #     tests/live/run.sh --rest       all the others; --long those of them that say `# LONG`
 #     tests/live/run.sh --area AREA  those in tests/live/AREA
 #     tests/live/run.sh --deep       the tests that say `# DEEP`, which like those with `# ONLY WHEN NAMED` are not regular
+#     tests/live/run.sh --share N    a tenth of the deep tests; any ten consecutive numbers cover them all
 #     tests/live/run.sh NAME...      test_copies.sh, or every test with `copies` in its name, one after another
 #
 # With --released as the first argument, the tests run on the programs of the last release, or with --released=COMMIT on
@@ -148,6 +149,12 @@ choose_set() { # set, files...
     done | sort -k 1,1nr -k 2 | cut -d ' ' -f 2
 }
 
+# A test that says `# DIVIDED` is too long for one share. It runs in each, and takes its own tenth with take_share.
+choose_share() { # files...
+    grep -lx '# DIVIDED' "$@"
+    grep -Lx '# DIVIDED' "$@" | take_share
+}
+
 # The clients, checkers and fault injectors stay those of this tree, because the tests are written for them.
 use_released_programs() { # [commit]
     local tree own mixed
@@ -171,6 +178,12 @@ case ${1:---all} in
     --all | --core | --long | --rest | --deep)
         set=${1:---all}
         mapfile -t chosen < <(choose_set "${set#--}" tests/live/*/test_*.sh)
+        ;;
+    --share)
+        [[ ${2:-} =~ ^[0-9]+$ ]] || { echo 'not ok live: --share needs a number'; exit 1; }
+        export LIVE_SHARE=$((10#$2))
+        mapfile -t found < <(choose_set deep tests/live/*/test_*.sh)
+        mapfile -t chosen < <(choose_share "${found[@]}")
         ;;
     --area)
         found=("tests/live/${2:-}"/test_*.sh)

@@ -4,6 +4,7 @@
 # With KEEP_WAL=256MB, the witness that gets sick keeps a log of that size on its state disk.
 # MODE=async and MODE=sites2 run the table in async mode, and under "sites 2".
 # DEEP
+# DIVIDED
 # LIMIT: 5400
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"

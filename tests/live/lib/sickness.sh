@@ -10,6 +10,8 @@
 # Every cell ends with the cure, after which writes must resume and the findings must end without a command.
 # MODE is sync, async or sites2. Under "sites 2", db1 is the only server in its site.
 
+. "$LIVE_ROOT/tests/lib/jobs.sh"
+
 LIVE_POLL=0.3
 MODE=${MODE:-sync}
 FOLLOW_UP_S=10 # Writes resume within this time after each of those steps.
@@ -231,6 +233,14 @@ crash_leader() {
 stays_while_answering() { # cell, primary, earlier count of silences
     is_led_by "$2" || { [ "$1" = primary/log/hung ] && [ "$(count_silences)" -gt "$3" ]; }
 }
+# A primary with a hung data disk stays while applications write, which they can until they need a page from it.
+is_replaced() { # cell, seconds
+    local status=0
+    [ "$1" != primary/data/hung ] || kill -STOP "${WRITER_PIDS[0]}"
+    in_time "$2" is_not_led_by db1 || status=1
+    kill -CONT "${WRITER_PIDS[0]}"
+    return "$status"
+}
 # Like expect, and reports how long the step took and how long the application waited.
 check_step() { # name, command...
     local since began=$SECONDS
@@ -253,7 +263,7 @@ run_cell() { # name, outcome, seconds, words of the status
     before=$(find_leader) repairs=$(count_repairs "$host") silences=$(count_silences)
     make_sick "$resource" "$sickness" "$disk"
 
-    [ "$2" != replaced ] || check_step "$1: the primary is replaced" in_time "$3" is_not_led_by db1
+    [ "$2" != replaced ] || check_step "$1: the primary is replaced" is_replaced "$1" "$3"
     check_step "$1: writes go on" writes_resume "$3"
     check_step "$1: status names the member and the resource" in_time "$named_s" is_named_while_sick "$sickness" "$disk" "$host" "$4"
     [[ $4 != *disk* ]] || expect "$1: the cluster is not healthy" [ -z "$(field wit2 .healthy)" ]
@@ -339,7 +349,7 @@ is_reported() { # sickness, disk, words of the status
 run_cells() { # pattern
     local cells cell name outcome seconds words
     disks_possible || { echo "ok $live_name # SKIP $SKIP"; exit 0; }
-    mapfile -t cells < <(list_cells | grep -E "^($1) ")
+    mapfile -t cells < <(list_cells | grep -E "^($1) " | take_share)
     must 'the table has such cells' [ "${#cells[@]}" -gt 0 ]
 
     make_cluster
