@@ -30,6 +30,17 @@ struct reading {
 
 /* ---- running pgBackRest ---- */
 
+/* pgBackRest warns about its configuration before it has read the options that silence it. */
+static char *drop_warnings(char *output)
+{
+    const char *rest = output;
+
+    while (strncmp(rest + strspn(rest, "0123456789-:.P "), "WARN: ", strlen("WARN: ")) == 0 &&
+           strchr(rest, '\n'))
+        rest = strchr(rest, '\n') + 1;
+    return memmove(output, rest, strlen(rest) + 1);
+}
+
 /* Returns the whole output in a malloc'd string, or NULL.  In the arguments, $3 stands for `path`. */
 static char *run_tool(const struct reading *r, int repository, const char *arguments, const char *path)
 {
@@ -48,7 +59,7 @@ static char *run_tool(const struct reading *r, int repository, const char *argum
 
     bool has_succeeded = run.copy != NULL && r->order->run(r->order->arg, &run) == 0 && !ferror(run.copy);
     if (run.copy != NULL && fclose(run.copy) == 0 && has_succeeded)
-        return text;
+        return drop_warnings(text);
 
     free(text);
     problem_fact(r->err, "pgBackRest failed: %s",

@@ -160,6 +160,11 @@ static int run_pgbackrest(void *arg, struct pg_run *run)
     const char *options = run->args[4];
     int r = strstr(options, "--repo=2") != NULL, call;
 
+    /* Its versions differ in how they begin a warning about pgbackrest.conf. */
+    if (calls % 3 != 2)
+        fprintf(run->copy, "%sWARN: configuration file contains invalid option 'repo1-retention-dif'\n",
+                calls % 3 == 1 ? "" : "P00   ");
+
     /* Of the backups without files, the odd ones have left their directories. */
     (void)arg;
     if (strstr(options, "repo-ls") &&
