@@ -42,6 +42,22 @@ bool pg_tool_command_has(const char *command, const char *words)
     return false;
 }
 
+bool pg_tool_command_directs_recovery(const char *command)
+{
+    char word[FILE_PATH_SIZE];
+    bool is_type = false;
+
+    while (pg_tool_command_read_word(&command, word)) {
+        if (text_choice(
+                "--target-timeline|PGBACKREST_TARGET_TIMELINE|--recovery-option|PGBACKREST_RECOVERY_OPTION",
+                word) >= 0 ||
+            (is_type && text_choice("immediate|preserve|none", word) >= 0))
+            return true;
+        is_type = text_choice("--type|PGBACKREST_TYPE", word) >= 0;
+    }
+    return false;
+}
+
 static bool has_number(const char *command, const char *number)
 {
     for (const char *at = strstr(command, number); at; at = strstr(at + 1, number))

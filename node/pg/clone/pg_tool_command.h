@@ -13,6 +13,8 @@ bool pg_tool_command_read_mapping(const char **at, char name[static FILE_PATH_SI
                                   char directory[static FILE_PATH_SIZE]);
 /* Tells whether the command has one of the `words`, which are separated by |, alone or at the end of a path. */
 bool pg_tool_command_has(const char *command, const char *words);
+/* Tells whether options of pgBackRest decide the timeline or the end of the recovery, other than by a target. */
+bool pg_tool_command_directs_recovery(const char *command);
 /* Tells whether the command takes care of a tablespace.  With "" for both, it must take care of any tablespace. */
 bool pg_tool_command_moves(const char *command, const char *oid, const char *name);
 /* Tells whether the command is known to write nothing through a link pg_wal that it restores. */

@@ -10,6 +10,7 @@
 #include "mesh/io/util/lsn.h"
 #include "mesh/io/util/text.h"
 #include "mesh/io/util/timestamp.h"
+#include "node/pg/clone/pg_tool_command.h"
 #include "node/pg/restore/pg_restore_archive.h"
 #include "node/pg/restore/pg_restore_step.h"
 #include "node/pg/server/pg_process.h"
@@ -455,24 +456,13 @@ bool pg_restore_choice_derive(struct pg_restore_job *job, const char *archive_co
     return text_length(&t) > 0 || problem_fact(err, "archive_command is too long");
 }
 
-/* With these words, a command takes the recovery into its own hands. */
-static bool directs_recovery(const char *from)
-{
-    static const char *const words[] = {"timeline", "TIMELINE", "recovery-option", "immediate", "preserve",
-                                        "=none",    " none"};
-
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++)
-        if (strstr(from, words[i]))
-            return true;
-    return false;
-}
-
 bool pg_restore_choice_amend(struct pg_restore_job *job, const char *from, struct problem *err)
 {
     struct listing_order order;
 
     job->from = from;
-    if (strlen(from) > sizeof command / 2 || strpbrk(from, ";&|#<>()\n") || directs_recovery(from) ||
+    if (strlen(from) > sizeof command / 2 || strpbrk(from, ";&|#<>()\n") ||
+        pg_tool_command_directs_recovery(from) ||
         !pg_restore_archive_find_repositories(job, from, "restore", &order))
         return true;
     if (!strstr(from, "--set") && !choose_backup(job, order, err))

@@ -1,4 +1,4 @@
-/* Which commands count as moving the tablespace "fast", whose OID is 16385, and which as sparing a linked pg_wal. */
+/* Which commands count as moving the tablespace "fast", whose OID is 16385, as sparing a linked pg_wal, or as directing a recovery. */
 // LINK: node/pg/clone/pg_tool_command.c
 #include "node/pg/clone/pg_tool_command.h"
 #include "tests/unit/support/suite.h"
@@ -52,11 +52,36 @@ START_TEST(recognizes_writes_through_pg_wal)
 }
 END_TEST
 
+static const struct recovery_row {
+    const char *name, *command;
+    bool directs;
+} recovery_rows[] = {
+    {"a target", "pgbackrest --type=time \"--target=%t\" restore", false},
+    {"a timeline", "pgbackrest --target-timeline=2 restore", true},
+    {"a variable", "PGBACKREST_TARGET_TIMELINE=2 pgbackrest restore", true},
+    {"any parameter", "pgbackrest --recovery-option=recovery_target_name=a restore", true},
+    {"a type", "pgbackrest --type 'preserve' restore", true},
+    {"no recovery", "pgbackrest --type=none restore", true},
+    {"the same value of another option",
+     "pgbackrest --archive-mode=preserve --repo1-cipher-type=none restore", false},
+    {"the name of a stanza", "pgbackrest --stanza=timeline restore", false},
+};
+
+START_TEST(recognizes_who_directs_the_recovery)
+{
+    const struct recovery_row *row = &recovery_rows[_i];
+
+    EXPECT_INT(pg_tool_command_directs_recovery(row->command), row->directs, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_tool_command");
 
     tcase_add_loop_test(suite_case(suite, "all"), recognizes_a_move, 0, ROWS(rows));
     tcase_add_loop_test(suite_case(suite, "WAL"), recognizes_writes_through_pg_wal, 0, ROWS(wal_rows));
+    tcase_add_loop_test(suite_case(suite, "recovery"), recognizes_who_directs_the_recovery, 0,
+                        ROWS(recovery_rows));
     return suite_run(suite);
 }
