@@ -350,6 +350,10 @@ void pg_restore_links_note_mapped(const struct pg_restore_job *r, const char *co
 
     while (pg_tool_command_read_mapping(&command, name, directory))
         text_put(&t, "%s\n", directory);
+
+    /* A new cluster's tablespaces may be anywhere.  A command that only runs pgBackRest has copied them there. */
+    if (r->timeline == 0 && !r->is_copy && r->choice.hides_timeline)
+        text_put(&t, "/\n");
     if (text_length(&t) <= 0)
         return;
 
@@ -366,9 +370,13 @@ static void remove_tablespace(const struct pg_dir_copy *c, const char *location)
     char path[PATH_MAX + NAME_MAX + 1], version[24];
     int64_t began = pg_remove_read_birth(c->fresh);
 
-    pg_remove_read_prefix(c->fresh, version);
-    if (began == 0 || version[0] == '\0')
+    if (began == 0)
         return;
+
+    /* A fetch that fails may not have come to PG_VERSION. */
+    pg_remove_read_prefix(c->fresh, version);
+    if (version[0] == '\0')
+        strcpy(version, "PG_");
 
     struct pg_used *used = pg_used_find_with_copies(c->root, c->fresh);
     struct listing entries = listing_open(location, "");
@@ -392,7 +400,7 @@ static void remove_if_new_and_empty(const struct pg_dir_copy *c, const char *dir
 static void remove_tablespaces_below(const struct pg_dir_copy *c, const char *mapped)
 {
     char link[PATH_MAX], location[PATH_MAX];
-    size_t n = strlen(mapped);
+    size_t n = strcmp(mapped, "/") == 0 ? 0 : strlen(mapped);
 
     struct listing links = listing_open(c->fresh, "pg_tblspc");
     for (const char *oid; (oid = listing_next(&links));) {

@@ -11,7 +11,8 @@
  * from which PostgreSQL recreates the links, or by replaying the creation of a tablespace that is in use.  This is part of
  * a step (pg_restore_step.h). */
 bool pg_restore_links_check(const struct pg_restore_job *r, struct problem *err);
-/* Records in the copy where `command` has put tablespaces by an option of its tool.  Unlike the target of any other
+/* Records in the copy where `command` has put tablespaces by an option of its tool, or for a new cluster by pgBackRest.
+ * Unlike the target of any other
  * link, that cannot be the backup itself. */
 void pg_restore_links_note_mapped(const struct pg_restore_job *r, const char *command);
 /* Removes the pg_wal and tablespace links of a restored directory.  Call this before the directory is removed, or
