@@ -24,6 +24,14 @@ static bool agrees(const struct core *c, int i)
            verdict_promises(h->verdict, decided(c)->durability);
 }
 
+static bool another_is_eligible(const struct core *c)
+{
+    for (int i = 0; i < c->n_members; i++)
+        if (i != c->self_index && database_eligible(c, i))
+            return true;
+    return false;
+}
+
 /* Fit to be promoted: a standby on the record's history; or a stopped one, which the seal will start.  This is wider than
  * database_bar(), by which others decide whom to wait for: nobody can count on a stopped server, on a former primary, or on
  * one in maintenance that a person has ordered to take over, but each of them may try. */
@@ -41,7 +49,11 @@ static bool self_eligible(const struct core *c)
         return false;
     if (s->phase == PG_DOWN)
         return true;
-    return s->phase == PG_RECOVERY && lineage_join(r, s->timeline, s->lsn) == JOIN_FOLLOW;
+
+    /* Without a primary, a standby that has left the history is never rewound, so an operator may have it promoted as it
+     * is.  Its seal ranks too low, however: any other standby would win in its place, even with less WAL. */
+    bool is_last_resort = is_forced_on_us(c) && !another_is_eligible(c);
+    return s->phase == PG_RECOVERY && (lineage_join(r, s->timeline, s->lsn) == JOIN_FOLLOW || is_last_resort);
 }
 
 /* What made the first start fail may take a person to mend, so each try comes later than the one before: after 2 s, 4 s, up to
@@ -159,11 +171,8 @@ static void tell_rest(struct core *c)
 {
     int64_t long_enough_ns = span_ms(2 * (int64_t)c->set.lease_ms).ns;
     if (c->written.told || c->failover.armed || !c->set.candidate || !record_rests(decided(c), c->self) ||
-        instant_elapsed_most(c->now, c->quorum_since).ns < long_enough_ns)
+        instant_elapsed_most(c->now, c->quorum_since).ns < long_enough_ns || another_is_eligible(c))
         return;
-    for (int i = 0; i < c->n_members; i++)
-        if (i != c->self_index && database_eligible(c, i))
-            return;
     event_emit(c, EV_ONLY_IN_MAINTENANCE, .member = member_name(c, c->self));
     c->written.told = true;
 }

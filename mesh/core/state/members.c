@@ -245,13 +245,17 @@ bool directory_is_listed(const struct core *c, const struct record *r)
 
 /* A standby that differs from its primary is trusted only as far as the sync set vouches for it.  Under async nothing
  * does, and it may have the only copy of the last commits. */
+bool is_forced_on_us(const struct core *c)
+{
+    return c->failover.armed && c->failover.command.target == c->self && c->failover.command.allow_data_loss;
+}
+
 bool wal_is_suspect(const struct core *c)
 {
     const struct record *r = decided(c);
-    bool accepted = c->failover.armed && c->failover.command.target == c->self && c->failover.command.allow_data_loss;
     bool differs = c->sample.diverged_term && c->sample.diverged_term == r->term &&
                    r->durability != DURABILITY_ASYNC && !directory_is_listed(c, r);
-    return (c->sample.distrusted || differs) && !accepted && !MUTANT(FOREIGN_WAL_WINS);
+    return (c->sample.distrusted || differs) && !is_forced_on_us(c) && !MUTANT(FOREIGN_WAL_WINS);
 }
 
 /* Without a primary nobody can end a maintenance, so a person's order to fail over to this very member does. */

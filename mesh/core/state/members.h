@@ -86,6 +86,8 @@ member_id members_find_recovering(const struct core *c);
 bool member_is_remote(const struct core *c, member_id id, member_id other);
 /* Tells whether `r` lists this server, with its current data directory, as a synchronous standby. */
 bool directory_is_listed(const struct core *c, const struct record *r);
+/* Tells whether an operator has ordered a failover to this server, and accepts data loss. */
+bool is_forced_on_us(const struct core *c);
 /* Tells whether our WAL may differ from the cluster's.  If so, this server neither states its WAL position for a
  * failover nor is promoted, unless an operator accepts data loss. */
 bool wal_is_suspect(const struct core *c);

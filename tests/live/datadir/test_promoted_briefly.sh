@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A server that crashes right after a promotion has the very end of its WAL in its control file. That is no sign of damage.
+# If the primary is lost, only an operator can make such a server the primary.
 . "$(dirname "$0")/../lib.sh"
 live_begin promoted_briefly
 member db1 database fra
@@ -24,3 +25,18 @@ must 'it is repaired' await 60 eval 'has_logged " rewound " || copied_since db2 
 expect '... without a clone' [ "$(copies db2)" = "$clones" ]
 expect '... and its WAL is not called damaged' not has_logged diverged_not_kept
 must 'it follows again' await 60 whole 1
+
+# An administrator who has lost the primary promotes the only standby.
+sql db1 "INSERT INTO ledger SELECT n, 'db1', '' FROM generate_series(1, 100) n" app
+must 'failover is paused' pgmesh_as db1 pause
+crash db1
+sql db2 'SELECT pg_promote(false)' >/dev/null
+must 'it is a standby again, on its own timeline' await 30 eval '[ "$(sql db2 "SELECT pg_is_in_recovery() AND min_recovery_end_timeline > 1 FROM pg_control_recovery()" 2>/dev/null)" = t ]'
+force() {
+    pgmesh_as db2 failover --to db2 --allow-data-loss --cluster live --term "$(field db2 .term)" >>"$work/log/failover.txt" 2>&1
+    primary_is db2
+}
+must 'a forced failover promotes it' await 30 force
+expect '... with every row' [ "$(sql db2 'SELECT count(*) FROM ledger' app)" = 100 ]
+start db1
+must 'the former primary follows it' await 60 whole 1

@@ -218,6 +218,39 @@ START_TEST(an_accepted_loss_begins_the_timeline_where_replay_ends)
 }
 END_TEST
 
+/* db2 was promoted by hand, so it has a new directory id and a timeline of no term. */
+static const struct {
+    const char *name;
+    bool allows_loss, has_rival, is_proposed;
+} off_history_rows[] = {
+    {"an accepted loss promotes the only standby", true, false, true},
+    {"an order alone does not", false, false, false},
+    {"another standby would win in its place, perhaps with less WAL", true, true, false},
+};
+
+START_TEST(a_standby_off_the_history_takes_over_only_by_force)
+{
+    const typeof(off_history_rows[0]) *row = &off_history_rows[_i];
+    struct rig *r = rig_running(DB2);
+    r->beat[DB1].pg.phase = PG_DOWN;
+    r->beat[DB3].pg.phase = row->has_rival ? PG_RECOVERY : PG_ABSENT;
+    rig_run(r, 100);
+
+    r->pg.promoted_by_hand = true;
+    r->pg.timeline = RIG_TIMELINE + 1;
+    report_own_seal(r, PG_REPLAY_DONE, AHEAD);
+    gone(r);
+    rig_silence(r);
+
+    struct command m = rig_command(r, COMMAND_FAILOVER, DB2);
+    m.allow_data_loss = row->allows_loss;
+    rig_submit(r, &m);
+    for (int i = 0; i < 100 && r->core->proposer.phase == PROPOSER_IDLE; i++)
+        rig_run(r, 10);
+    EXPECT_INT(r->core->proposer.phase == PROPOSER_PREPARE, row->is_proposed, row);
+}
+END_TEST
+
 /* ---- what an election waits for, and for how long ---- */
 
 /* The primary writes for that long, and only db3 receives it. */
@@ -425,6 +458,8 @@ int main(void)
     tcase_add_loop_test(proposing, only_a_standby_that_has_replayed_is_proposed, 0, ROWS(choice_rows));
     tcase_add_test(proposing, the_seal_after_replay_replaces_the_one_before);
     tcase_add_test(proposing, an_accepted_loss_begins_the_timeline_where_replay_ends);
+    tcase_add_loop_test(proposing, a_standby_off_the_history_takes_over_only_by_force, 0,
+                        ROWS(off_history_rows));
     tcase_add_loop_test(proposing, every_wait_has_a_reason_and_an_end, 0, ROWS(wait_rows));
     tcase_add_test(proposing, the_reported_gap_survives_a_restart_of_the_primary);
     return suite_run(suite);
