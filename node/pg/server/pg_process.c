@@ -271,6 +271,20 @@ static void describe_foreign(struct hand *h, pid_t pid, bool is_spared)
         text_put(&t, ": run \"pg_ctl stop -D %.110s\"", h->config->data_dir);
 }
 
+/* pg_resetwal erases every trace of a clean shutdown (pg_wal_trust.h).  A switchover must not wait for this file, and its
+ * old primary does not resume. */
+static void note_shutdown(struct hand *h, const struct pg_control *control)
+{
+    char text[32];
+    if (hand_phase_now(h) != PG_STOPPING || h->goal.kind != GOAL_SHUTDOWN || h->goal.upstream != MEMBER_NONE)
+        return;
+
+    snprintf(text, sizeof text, "%llx\n", (unsigned long long)control->checkpoint);
+    if (!pg_process_note(h, PG_PROCESS_SHUTDOWN_NOTE, text))
+        log_event(LOG_LEVEL_WARNING, "state_not_saved", "could not write \"%s/hand." PG_PROCESS_SHUTDOWN_NOTE "\"",
+                  h->config->state_dir);
+}
+
 void pg_process_look(struct hand *h)
 {
     char stamp[128];
@@ -283,8 +297,10 @@ void pg_process_look(struct hand *h)
     uint32_t top = hand_sample(h).timeline_max;
     pg_process_timeline_max(h, &top);
     lsn_t end = known ? pg_process_recall_wal_end(h, &control) : 0;
-    if (known && control.clean && !control.standby && !foreign && !pg_process_adopts(h)) /* those are not ours yet */
+    if (known && control.clean && !control.standby && !foreign && !pg_process_adopts(h)) { /* those are not ours yet */
         pg_archive_mark_write(h, control.timeline);
+        note_shutdown(h, &control);
+    }
 
     hand_edit(h);
     struct pg_sample *s = &h->sample;

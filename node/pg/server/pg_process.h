@@ -84,4 +84,7 @@ bool pg_process_remove_tree(const char *path);
 bool pg_process_note(struct hand *h, const char *name, const char *text) __attribute__((warn_unused_result));
 bool pg_process_noted(struct hand *h, const char *name, char *text, size_t size);
 
+/* This state file holds the position of the checkpoint with which pgmesh last shut the primary down. */
+#define PG_PROCESS_SHUTDOWN_NOTE "shutdown"
+
 #endif

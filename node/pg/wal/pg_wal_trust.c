@@ -12,6 +12,7 @@
 #include "mesh/io/util/lsn.h"
 #include "node/pg/wal/pg_wal_end.h"
 #include "node/pg/server/pg_process.h"
+#include "node/pg/server/pg_run.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_recall.h"
 
@@ -110,6 +111,51 @@ void pg_wal_trust_keep(struct hand *h)
 
 /* ---- before a start ---- */
 
+/* Returns where pg_resetwal has begun the WAL anew, between `flushed` and `redo`, or 0.  It begins a later segment with a
+ * record that has no predecessor.  The server may have run since, so that need not be the last checkpoint. */
+static lsn_t find_reset(struct wal_reader *r, lsn_t flushed, lsn_t redo)
+{
+    for (lsn_t at = redo - redo % r->segment_bytes; flushed != 0 && at >= flushed; at -= r->segment_bytes) {
+        struct wal_header header;
+        if (!wal_reader_is_current(r, at))
+            break;
+
+        lsn_t start = wal_reader_skip_header(r, at);
+        wal_reader_copy(r, start, &header, sizeof header);
+        if (header.previous == 0 && wal_reader_walk_from_redo(r, start, start + 1) > start)
+            return start;
+    }
+    return 0;
+}
+
+/* pg_resetwal discards no commit if the server was shut down cleanly before. */
+static bool was_shut_down(struct hand *h, lsn_t flushed, lsn_t reset)
+{
+    char text[NOTE_SIZE];
+    lsn_t at =
+        pg_process_noted(h, PG_PROCESS_SHUTDOWN_NOTE, text, sizeof text) ? strtoull(text, NULL, 16) : 0;
+    return at >= flushed && at < reset;
+}
+
+/* pg_resetwal records wal_level = minimal, with which no standby starts.  Until a server has run on the directory, an
+ * operator could therefore not have it promoted. */
+static void raise_wal_level(struct hand *h)
+{
+    static struct pg_run run; /* used only by the worker thread */
+    run = (struct pg_run){.program = "postgres",
+                          .input = "",
+                          .lasting = true,
+                          .in_fence = true,
+                          .args = {"--single", "-D", h->config->data_dir, "--config_file=/dev/null",
+                                   "--wal_level=logical", "--max_replication_slots=1000", PG_RUN_MIN_WAL_SIZE,
+                                   PG_RUN_MAX_WAL_SIZE, "template1", NULL}};
+
+    bool has_run = pg_process_signal_file(h, false, NULL) && pg_run(h, &run) == 0;
+    if (!pg_process_signal_file(h, true, NULL) || !has_run)
+        log_event(LOG_LEVEL_WARNING, "postgres",
+                  "could not prepare the data directory to start as a standby: %s", pg_run_first_error(&run));
+}
+
 /* Checks that crash recovery will reach all the WAL that this primary had flushed, and distrusts the directory if
  * not.  Intact records after an unreadable one also suggest damage, but a power failure can leave unflushed writes in
  * the same state.  They therefore cause distrust only if another server can take over. */
@@ -126,8 +172,17 @@ static bool examine_primary(struct hand *h, const struct pg_control *control, ls
     bool is_short = !wal_end_is_reached(r, readable, known);
     if (!control->clean)
         wal_end_find(r, readable, 0, WAL_SEARCH_WRITER, &end);
+    lsn_t reset = find_reset(r, flushed, control->redo);
     bool failed = r->failed; /* PostgreSQL cannot read that file either, and refuses to start. */
     wal_reader_close(r);
+
+    /* If no other member can have the discarded commits, the operator has already accepted their loss. */
+    bool has_copy = h->goal.replaceable || h->goal.recorded.n != 0;
+    if (reset != 0 && has_copy && !was_shut_down(h, flushed, reset)) {
+        distrust(h, "pg_resetwal has discarded this primary's WAL, which may have held commits");
+        raise_wal_level(h);
+        return true;
+    }
     if (failed || (!is_short && end.complete <= readable))
         return !failed;
 

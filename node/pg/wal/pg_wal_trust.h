@@ -1,8 +1,8 @@
 /* pg_wal_trust.h: detects a data directory whose WAL differs from the cluster's, before a server is started on it.
  *
- * There are two cases: a primary that can no longer read all the WAL that it had flushed, and a standby that somebody
- * ran as a primary.  Starting the server would hide both, because recovery takes damage for the end of the WAL, and a
- * standby rewrites its control file.
+ * There are two cases: a primary that can no longer read all the WAL that it had flushed, after damage or pg_resetwal,
+ * and a standby that somebody ran as a primary.  Starting the server would hide both, because recovery takes damage for
+ * the end of the WAL, and a standby rewrites its control file.
  *
  * Such a directory is "distrusted" until it is cloned again or an operator has it promoted.  It loses its directory
  * id, reports no WAL position in a failover, and streams from no primary (mesh/core/primary/content.h).  The record of

@@ -61,11 +61,9 @@ takes_over db1 db2
 expect "the WAL that only db2 had is kept" has_kept db2
 
 run_alone() { # name
-    local data=$work/$1/data
     stop "$1"
-    rm "$data/standby.signal"
-    as_postgres "$PG_BIN/postgres" --single -D "$data" -c synchronous_commit=local app \
-        <<<'CREATE TABLE alone AS SELECT generate_series(1, 200000)' >>"$work/log/alone.txt" 2>&1
+    rm "$work/$1/data/standby.signal"
+    run_single "$1" 'CREATE TABLE alone AS SELECT generate_series(1, 200000)'
 }
 rm -r "$work"/db2/data.old*
 must 'the standby is run as a primary by hand' run_alone db2

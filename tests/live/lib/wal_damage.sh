@@ -10,3 +10,10 @@ damage_wal() { # name, segment, offset
     printf 'damaged!' | dd of="$work/$1/data/pg_wal/$2" bs=1 seek="$3" conv=notrunc status=none
 }
 has_logged() { grep -q -- "$2" "$work/log/$1.log"; } # name, pattern
+reset_wal() { # name
+    rm -f "$work/$1/data/postmaster.pid"
+    as_postgres "$PG_BIN/pg_resetwal" -f "$work/$1/data" >/dev/null
+}
+run_single() { # name, statement
+    as_postgres "$PG_BIN/postgres" --single -D "$work/$1/data" -c synchronous_commit=local app <<<"$2" >>"$work/log/alone.txt" 2>&1
+}
