@@ -273,8 +273,9 @@ void pg_drift_repair(struct hand *h)
     if (!write && !altered)
         return;
 
-    if (edited && !w->failure_told) {
-        /* We do not know what the edit changed, so assume that it affected all of these settings. */
+    /* We do not know what an edit changed, so assume that it affected all of these settings.  A file that is missing or
+     * on a failed disk changes none, because PostgreSQL then ignores a reload.  The standbys must stay able to take over. */
+    if (edited && S_ISREG(own_conf.st_mode) && !w->failure_told) {
         report_found(h, STANDBY_NAMES | FSYNC | FULL_PAGE_WRITES);
         log_event(LOG_LEVEL_WARNING, "setting_removed",
                   "pgmesh.conf was changed outside pgmesh; rewriting it");

@@ -49,6 +49,13 @@ expect 'and applied' await 3 shows db1 synchronous_standby_names "$names"
 
 must 'the sync set is built once more' await 30 whole 1
 
+# A lost data directory looks like this at first, and needs a failover.
+count_withdrawals() { grep -c +sync-withdrawn "$work/log/db1.log"; }
+withdrawals=$(count_withdrawals)
+rm "$work/db1/data/pgmesh.conf"
+expect 'a missing pgmesh.conf is written again' await 3 test -s "$work/db1/data/pgmesh.conf"
+expect '... and the sync set stays' never 1 eval '[ "$(count_withdrawals)" != "$withdrawals" ]'
+
 # The repair fails: a directory stands where the new postgresql.auto.conf is written.
 db2_is() { status db1 | jq -e ".members[] | select(.name == \"db2\") | $1" >/dev/null; }
 must 'the earlier change of fsync has been made good' await 15 db2_is '.unsafe_settings == null'
