@@ -14,6 +14,16 @@ typedef bool filter(const struct succession *s, const struct candidate *k);
 
 /* ---- who takes over ---------------------------------------------------------------------------------------------- */
 
+/* A clean stop waits until the target has received all WAL, and so does every client. */
+static uint64_t count_lacking_mb(const struct succession *s, const struct candidate *k)
+{
+    lsn_t end = k->sealed.lsn;
+    for (const struct candidate *other = s->of; other < s->of + s->n; other++)
+        if (other->eligible && other->sealed.lsn > end)
+            end = other->sealed.lsn;
+    return (end - k->sealed.lsn) >> LEAD_SHIFT;
+}
+
 /* If their WAL ends at the same position, a server that could be promoted now is better. */
 static int compare(const struct succession *s, int a, int b, const char **step)
 {
@@ -21,8 +31,10 @@ static int compare(const struct succession *s, int a, int b, const char **step)
     if (s->occasion != OCCASION_SWITCHOVER) {
         x.synchronous = y.synchronous = false;
     } else if (!MUTANT(SWITCHOVER_BY_WAL)) {
-        x.sealed.wal_term = x.sealed.lsn = x.backlog_bytes = x.named = 0;
-        y.sealed.wal_term = y.sealed.lsn = y.backlog_bytes = y.named = 0;
+        x.backlog_bytes = count_lacking_mb(s, &x) << LEAD_SHIFT;
+        y.backlog_bytes = count_lacking_mb(s, &y) << LEAD_SHIFT;
+        x.sealed.wal_term = x.sealed.lsn = x.named = 0;
+        y.sealed.wal_term = y.sealed.lsn = y.named = 0;
     }
 
     bool is_level = sealed_cmp(&x.sealed, &y.sealed) == 0;

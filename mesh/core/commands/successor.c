@@ -15,6 +15,14 @@ member_id successor_choose_among(const struct core *c, uint32_t among)
         s.of[i].same_site = false; /* A switchover that nobody confirms follows the priority. */
     }
 
+    /* PostgreSQL reports all its standbys at one moment, whereas their heartbeats differ in age. */
+    for (const struct pg_standby *row = c->sample.standbys; row < c->sample.standbys + c->sample.n_standbys;
+         row++) {
+        int i = member_index(c, row->id);
+        if (i >= 0 && row->flush_lsn > s.of[i].sealed.lsn)
+            s.of[i].sealed.lsn = row->flush_lsn;
+    }
+
     int who = succession_choose(&s).who;
     return who < 0 ? MEMBER_NONE : c->members[who].id;
 }

@@ -157,6 +157,7 @@ void switchover_begin(struct core *c, const struct command *m, member_id from)
         return;
     }
     operation_begin(c, OPERATION_CHECKPOINT, m, from);
+    c->operation.target_began = c->peers[member_index(c, m->target)].beat.pg.lsn;
     why = takeover_waits(c, m->target);
     event_emit(c, why ? EV_SWITCHOVER_DELAYED : EV_SWITCHOVER, .to = member_name(c, m->target), .code = why);
     unsigned losses = switchover_find_losses(c, m->target);
@@ -220,7 +221,7 @@ static void give_up_waiting(struct core *c, enum switchover_wait wait)
     char why[TEXT_SIZE], detail[TEXT_SIZE * 2];
     switchover_wait_describe(c, wait, why, sizeof why);
     snprintf(detail, sizeof detail, "%s. Nothing was changed.", why);
-    if (wait == SWITCHOVER_REPLAY)
+    if (wait == SWITCHOVER_WAL || wait == SWITCHOVER_REPLAY)
         give_up(c, ANSWER_TARGET_BEHIND, detail,
                 "Try again when the target has caught up, or choose another standby.");
     else

@@ -1,10 +1,12 @@
 #include "mesh/core/commands/switchover_wait.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "mesh/core/primary/near.h"
 #include "mesh/core/primary/syncset.h"
 #include "mesh/core/state/members.h"
+#include "mesh/wire/stop_risk.h"
 
 enum {
     /* A backlog up to this size is accepted without timing its replay. */
@@ -20,6 +22,24 @@ enum {
 static uint64_t count_backlog(const struct pg_report *g)
 {
     return g->lsn > g->replay_lsn ? g->lsn - g->replay_lsn : 0;
+}
+
+static uint64_t count_lacking(const struct core *c, const struct pg_report *g)
+{
+    return c->sample.lsn > g->lsn ? c->sample.lsn - g->lsn : 0;
+}
+
+/* Tells whether the target lacks more than half of what it has received since the switchover began.  Otherwise
+ * the clean stop waits for it for less than half of the time since then, which is within switchover_timeout.
+ *
+ * A primary that is leaving stops anyway, and its target catches up sooner without further writes. */
+static bool wal_is_behind(const struct core *c, const struct pg_report *g)
+{
+    uint64_t lacking = count_lacking(c, g);
+
+    if (c->departure.phase != DEPARTURE_NONE || strcmp(c->operation.command.why, STOP_RISK_ACCEPTED_WHY) == 0)
+        return false;
+    return lacking > SMALL_BYTES && g->lsn < c->operation.target_began + 2 * lacking;
 }
 
 /* Tells whether the target needs too long to replay its backlog.  A busy standby always has a backlog, whose
@@ -56,6 +76,8 @@ enum switchover_wait switchover_wait_check(struct core *c)
     int target = member_index(c, c->operation.command.target);
     if (target >= 0 && replay_is_behind(c, &c->peers[target].beat.pg))
         return SWITCHOVER_REPLAY;
+    if (target >= 0 && wal_is_behind(c, &c->peers[target].beat.pg))
+        return SWITCHOVER_WAL;
     if (near_moves(c) && (!syncset_is_settled(c) || near_awaits_standby(c)))
         return SWITCHOVER_REGION;
     return find_rewinding(c) >= 0 ? SWITCHOVER_REWIND : SWITCHOVER_GOES;
@@ -71,6 +93,9 @@ void switchover_wait_describe(const struct core *c, enum switchover_wait wait, c
                  c->members[i].name);
     else if (wait == SWITCHOVER_REWIND)
         snprintf(out, size, "%s is being rewound from the primary", c->members[i].name);
+    else if (wait == SWITCHOVER_WAL)
+        snprintf(out, size, "%s has %llu MB of WAL to receive", c->members[i].name,
+                 (unsigned long long)(count_lacking(c, &c->peers[i].beat.pg) >> 20));
     else
         snprintf(out, size, "%s has %llu MB of WAL to replay", c->members[i].name,
                  (unsigned long long)(count_backlog(&c->peers[i].beat.pg) >> 20));

@@ -6,6 +6,7 @@
 
 enum switchover_wait {
     SWITCHOVER_GOES,
+    SWITCHOVER_WAL,    /* Writes would stop until the target has received what it lacks. */
     SWITCHOVER_REPLAY, /* Writes would stop until the target has replayed its backlog. */
     SWITCHOVER_REWIND, /* Stopping the primary would abort a rewind, and force a full clone. */
     SWITCHOVER_REGION  /* The new primary's first commits would wait for a standby in the old region. */

@@ -297,6 +297,7 @@ struct operation {
     uint64_t version; /* of the record that fulfils it */
     instant proposed; /* a readmission: last; a switchover: since when the checkpoint stands */
     lsn_t stop_lsn;
+    lsn_t target_began; /* a switchover: what the target had received when it began */
     lsn_t replay_mark; /* a switchover: what the target had received at replay_marked */
     instant replay_marked;
     bool replay_is_near, told_wait;

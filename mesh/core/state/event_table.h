@@ -295,7 +295,7 @@
       "The primary has a lasting trouble but still commits, so pgmesh tries a switchover.", \
       "{reason}: trying a switchover to {to}") \
     X(SWITCHOVER_WAITS, "+switchover-waits", INFO, "reason", \
-      "A switchover is waiting for a standby's replay or rewind. Writes continue meanwhile.", \
+      "A switchover is waiting for a standby to catch up or be rewound. Writes continue meanwhile.", \
       "{reason}; writes continue meanwhile") \
     X(SWITCHOVER_AWAITED, "+switchover-waited", INFO, "reason", \
       "A switchover or restart waited for more than a second for the applications on some hosts.", \

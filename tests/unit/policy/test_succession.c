@@ -70,7 +70,9 @@ static const struct row {
     {"nor if it was named", CLOSED | NAMED, BEHIND, .who = DB2},
     {"nor after a recovery", CLOSED, BEHIND, .who = DB2, .is_recovery = true},
     {"a switchover ignores the WAL", BEHIND | BACKLOG, 0, .who = DB2, .without = MUTANT_SWITCHOVER_BY_WAL, .why = "id", .occasion = OCCASION_SWITCHOVER},
-    {"and prefers a synchronous standby", UNLISTED, 0, .who = DB3, .without = MUTANT_SYNCHRONOUS_IGNORED, .why = "synchronous", .occasion = OCCASION_SWITCHOVER},
+    {"but not a lack of megabytes", FAR_BEHIND | FAVORED | SAME_SITE, 0, .who = DB3, .without = MUTANT_BACKLOG_IGNORED, .why = "backlog", .occasion = OCCASION_SWITCHOVER},
+    {"for which it does not leave the region", FAR_BEHIND, REMOTE, .who = DB2, .without = MUTANT_REGION_IGNORED, .why = "region", .occasion = OCCASION_SWITCHOVER},
+    {"it prefers a synchronous standby", UNLISTED, 0, .who = DB3, .without = MUTANT_SYNCHRONOUS_IGNORED, .why = "synchronous", .occasion = OCCASION_SWITCHOVER},
 
     /* What is waited for */
     {"a seal", UNSEALED, 0, .who = DB3, .without = MUTANT_SEALS_UNAWAITED, .wait = WAIT_SEAL, .awaited = DB2, .wait_ms = SEAL_WAIT_MS},

@@ -215,16 +215,6 @@ START_TEST(the_rest_of_a_segment_is_waited_for)
 }
 END_TEST
 
-START_TEST(a_target_that_stays_behind_is_not_waited_for_long)
-{
-    struct rig *r = ordered();
-    r->pg.lsn += 4 << 20;
-    r->pg.progress = PG_GOAL_REACHED;
-    rig_wait(r, 1500);
-    ck_assert_int_eq(decided(r->core)->switchover_to, DB2);
-}
-END_TEST
-
 /* ---- quarantine: who was started a moment ago refuses takeovers --------------------------------------------------------- */
 
 static const struct quarantine_row {
@@ -522,6 +512,22 @@ START_TEST(a_departing_primary_stays_in_its_region)
 }
 END_TEST
 
+/* db2 would win by its id.  It lacks 4 MB, or only its heartbeat is older than what PostgreSQL has seen of it. */
+START_TEST(a_departing_primary_passes_over_a_lagging_standby)
+{
+    struct rig *r = rig_running(DB1);
+    r->beat[DB3].pg.lsn = r->beat[DB3].pg.replay_lsn = r->pg.lsn += 4 << 20;
+    for (int k = 0; k < r->pg.n_standbys; k++)
+        if (r->pg.standbys[k].id == DB2)
+            r->pg.standbys[k].flush_lsn = _i ? r->pg.lsn : r->beat[DB2].pg.lsn;
+    rig_wait(r, 100);
+
+    depart(r);
+    rig_wait(r, 500);
+    ck_assert_int_eq(r->core->operation.command.target, _i ? DB2 : DB3);
+}
+END_TEST
+
 START_TEST(a_departure_makes_one_attempt)
 {
     struct rig *r = rig_running(DB1);
@@ -584,7 +590,6 @@ int main(void)
     tcase_add_test(tcase, a_checkpoint_that_takes_too_long_changes_nothing);
     tcase_add_test(tcase, a_target_that_dies_during_the_checkpoint_is_not_waited_for);
     tcase_add_test(tcase, the_rest_of_a_segment_is_waited_for);
-    tcase_add_test(tcase, a_target_that_stays_behind_is_not_waited_for_long);
     tcase_add_loop_test(tcase, a_quarantine_is_waited_for, 0, ROWS(quarantine_rows));
     tcase_add_loop_test(tcase, a_quarantine_without_end_changes_nothing, 0, ROWS(quarantine_rows));
     tcase_add_test(tcase, a_target_that_restarts_in_the_middle_is_waited_for);
@@ -596,6 +601,7 @@ int main(void)
     tcase_add_test(tcase, after_the_release_there_is_no_way_back);
     tcase_add_test(tcase, a_departing_primary_switches_over);
     tcase_add_loop_test(tcase, a_departing_primary_stays_in_its_region, 0, 2);
+    tcase_add_loop_test(tcase, a_departing_primary_passes_over_a_lagging_standby, 0, 2);
     tcase_add_test(tcase, a_departure_makes_one_attempt);
     tcase_add_loop_test(tcase, a_departure_promotes_no_unfit_standby, 0, 3);
     tcase_add_test(tcase, a_departing_standby_waits_for_nothing);

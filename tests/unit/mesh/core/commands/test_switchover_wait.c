@@ -1,5 +1,7 @@
-/* A switchover waits for the target's replay and for rewinds before it stops any write. */
+/* A switchover waits for the target's WAL and replay, and for rewinds, before it stops any write. */
 // LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+#include "mesh/core/commands/switchover.h"
+#include "mesh/core/core.h"
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 
@@ -73,6 +75,56 @@ START_TEST(it_is_refused_when_the_time_is_over)
 }
 END_TEST
 
+/* The target lacks so much WAL at first, and each second it receives, and the primary writes, so much more. */
+static const struct lag_row {
+    const char *name;
+    int lacks_kb, receives_kb, writes_kb;
+    int announced_by_ms; /* 0: it is refused */
+    bool is_forced, departs;
+} lag_rows[] = {
+    {"a narrow link after a batch job", 14000, 500, 0, .announced_by_ms = 0},
+    {"a link that carries nothing", 4000, 0, 0, .announced_by_ms = 0},
+    {"a narrow link that will do", 4000, 500, 0, .announced_by_ms = 6000},
+    {"a busy standby whose heartbeat is old", 10000, 50000, 50000, .announced_by_ms = 1500},
+    {"a steady lag of four seconds", 8000, 2000, 2000, .announced_by_ms = 8500},
+    {"a small lag", 900, 0, 0, .announced_by_ms = 300},
+    {"--force", 14000, 500, 0, .announced_by_ms = 1500, .is_forced = true},
+    {"a primary that stops anyway", 14000, 500, 0, .announced_by_ms = 1500, .departs = true},
+};
+
+START_TEST(writes_go_on_while_the_target_lacks_wal)
+{
+    const struct lag_row *row = &lag_rows[_i];
+    struct rig *r = rig_running(DB1);
+    struct pg_report *target = &r->beat[DB2].pg;
+
+    r->beat[DB3].pg.priority = 0;
+    r->pg.lsn += (lsn_t)row->lacks_kb * 1024;
+    rig_wait(r, 100);
+
+    struct command m = rig_command(r, COMMAND_SWITCHOVER, DB2);
+    if (row->is_forced)
+        strcpy(m.why, SWITCHOVER_FORCED_WHY);
+    if (row->departs)
+        core_step(r->core, &(struct event){.kind = EVENT_DEPARTURE, .now = r->core->now}, r->fx);
+    else
+        rig_submit(r, &m);
+    r->pg.progress = PG_GOAL_REACHED;
+
+    int limit_ms = row->announced_by_ms > 0 ? row->announced_by_ms : 20000;
+    for (int ms = 0; ms < limit_ms && r->answers == 0 && !is_announced(r); ms += 100) {
+        r->pg.lsn += (lsn_t)row->writes_kb * 1024 / 10;
+        target->replay_lsn = target->lsn += (lsn_t)row->receives_kb * 1024 / 10;
+        rig_clear(r);
+        rig_wait(r, 100);
+    }
+
+    ck_assert_msg(is_announced(r) == (row->announced_by_ms > 0), "%s", row->name);
+    if (row->announced_by_ms == 0)
+        ck_assert_msg(strstr(r->answer.detail, "MB of WAL to receive") != NULL, "%s", row->name);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("switchover_wait");
@@ -81,5 +133,6 @@ int main(void)
     tcase_add_loop_test(waits, a_steady_backlog_counts_by_its_time, 0, 2);
     tcase_add_test(waits, it_goes_on_when_the_rewind_has_finished);
     tcase_add_loop_test(waits, it_is_refused_when_the_time_is_over, 0, 2);
+    tcase_add_loop_test(waits, writes_go_on_while_the_target_lacks_wal, 0, ROWS(lag_rows));
     return suite_run(suite);
 }

@@ -10,7 +10,8 @@ static const struct row {
 } rows[] = {
     {"the lower id", "{}", "db2"},
     {"the WAL position does not count", "{\"lsn\":\"0/08FF0000\"}", "db2"},
-    {"unless the primary would refuse it", "{\"lsn\":\"0/01000000\"}", "db3"},
+    {"unless it lacks megabytes", "{\"lsn\":\"0/08C00000\",\"site\":\"a\"}", "db3"},
+    {"or the primary would refuse it", "{\"lsn\":\"0/01000000\"}", "db3"},
     {"one that does not stream", "{\"streaming\":false}", "db3"},
     {"one with much to replay", "{\"replay_lsn\":\"0/01000000\"}", "db3"},
     {"one that has just started", "{\"quarantine_ms\":900}", "db3"},

@@ -1,0 +1,35 @@
+#!/usr/bin/env bash
+# A standby behind a narrow link: a switchover waits for it, refuses it or passes it over, while writes go on.
+# DEEP
+. "$(dirname "$0")/../lib.sh"
+live_begin switchover_lag
+three_databases
+live_cluster --primary db1
+begin_with_db1 2
+writer_start
+
+# The batch begins in a new segment, so that the switchover adds little to it.
+fall_behind() { # primary standby rate megabytes
+    sql "$1" 'SELECT pg_switch_wal()' >/dev/null
+    must 'all have the new segment' await 30 is_level "$1"
+    ip netns exec "$prefix-net" tc qdisc replace dev "h-$2" root tbf rate "$3" burst 32k latency 30ms
+    sql "$1" "SELECT count(pg_logical_emit_message(true, 'test', repeat('x', 1000000))) FROM generate_series(1, $4)" >/dev/null
+}
+is_level() { [ "$(sql "$1" 'SELECT count(*) FROM pg_stat_replication WHERE pg_current_wal_lsn() - replay_lsn < 100000')" = 2 ]; }
+widen() { ip netns exec "$prefix-net" tc qdisc del dev "h-$1" root; }
+
+fall_behind db1 db2 8mbit 3
+expect 'a standby that catches up in time is accepted' pgmesh_as app switchover --to db2 --warm 0
+widen db2
+must 'it is the primary' await 10 primary_is db2
+must 'the others follow it' await 60 settled 2
+
+fall_behind db2 db1 3mbit 12
+since=$(clock)
+expect 'one that does not is refused' refuses 'MB of WAL to receive' pgmesh_as app switchover --to db1 --warm 0
+expect 'writes went on meanwhile' outage_below 5000 "$since"
+expect 'without --to, it is passed over' pgmesh_as app switchover --yes --warm 0
+expect 'for the standby that is level' await 10 primary_is db3
+widen db1
+must 'the others follow that one' await 90 settled 2
+prove
