@@ -148,6 +148,8 @@ static void describe_participant(const struct core *c, const struct record *base
     k->is_asked = (is_self || peer_fresh(c, i, span_ms(c->set.lease_ms))) && record_is_database(base, id) &&
                   g.system_id == base->system_id && report_can_seal(&g) && !seal_is_spared(c, base, id);
     k->is_willing = database_is_willing(c, i);
+    k->is_replaying =
+        !is_self && c->peers[i].beat.seal_replay == 1 + PG_REPLAY_RUNS; /* until its seal arrives */
     k->is_target = c->disk.has_release && c->disk.release.term == decided(c)->term &&
                    c->disk.release.successor == id && (is_self ? k->is_willing : k->eligible);
     if (p->has_command)
@@ -287,31 +289,6 @@ int seals_choose(const struct core *c, const struct record *base, struct sealed_
     return add_unsealed(c, use, best, n);
 }
 
-bool seals_are_complete(struct core *c)
-{
-    struct proposer *p = &c->proposer;
-    struct choice choice = hold_election(c, decided(c));
-
-    if (choice.wait == WAIT_PRIMARY && !p->told_replay &&
-        count_ms_since(c, c->quorum_since) >= c->set.lease_ms) {
-        p->told_replay = true;
-        event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, choice.awaited),
-                   .member = c->members[choice.who].name);
-    }
-
-    /* The certificate holds neither defects nor priorities, so only this record can explain the choice. */
-    for (int i = 0; i < c->n_members && choice.wait == WAIT_NONE && choice.who >= 0; i++)
-        if (i != choice.who && c->members[i].role == ROLE_DATABASE && seal_find(p, c->members[i].id) != NULL)
-            event_emit(c, EV_PASSED_OVER, .member = c->members[i].name, .reason = choice.why[i],
-                       .primary = c->members[choice.who].name, .term = decided(c)->term + 1);
-    return choice.wait == WAIT_NONE;
-}
-
-/* ---- why nobody can be promoted ------------------------------------------------------------------------ */
-
-/* A reachable server gets this long to restart and seal.  The limit only delays the call for an operator. */
-enum { RESTART_MS = 8000 };
-
 /* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
 static bool tell_replay(struct core *c, member_id ahead)
 {
@@ -329,6 +306,34 @@ static bool tell_replay(struct core *c, member_id ahead)
     }
     return true;
 }
+
+bool seals_are_complete(struct core *c)
+{
+    struct proposer *p = &c->proposer;
+    struct choice choice = hold_election(c, decided(c));
+    bool is_long =
+        !instant_is_never(c->quorum_since) && count_ms_since(c, c->quorum_since) >= c->set.lease_ms;
+
+    if (choice.wait == WAIT_REPLAY && is_long)
+        tell_replay(c, choice.awaited);
+    if (choice.wait == WAIT_PRIMARY && is_long && !p->told_replay) {
+        p->told_replay = true;
+        event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, choice.awaited),
+                   .member = c->members[choice.who].name);
+    }
+
+    /* The certificate holds neither defects nor priorities, so only this record can explain the choice. */
+    for (int i = 0; i < c->n_members && choice.wait == WAIT_NONE && choice.who >= 0; i++)
+        if (i != choice.who && c->members[i].role == ROLE_DATABASE && seal_find(p, c->members[i].id) != NULL)
+            event_emit(c, EV_PASSED_OVER, .member = c->members[i].name, .reason = choice.why[i],
+                       .primary = c->members[choice.who].name, .term = decided(c)->term + 1);
+    return choice.wait == WAIT_NONE;
+}
+
+/* ---- why nobody can be promoted ------------------------------------------------------------------------ */
+
+/* A reachable server gets this long to restart and seal.  The limit only delays the call for an operator. */
+enum { RESTART_MS = 8000 };
 
 /* Returns whether it is too early to ask for an operator, because the missing seals are of reachable servers.  One may
  * have to be restarted first, and one of an older version seals only after its replay. */
