@@ -46,6 +46,29 @@ if [ "$(id -u)" = 0 ]; then
         add_with_data "$PWD/theirs/mount" 2 >/dev/null
         [ ! -d other2/etc/db2 ] || verdict "a volume of root's gets a directory for postgres" [ "$(stat -c %U theirs/mount/15)" = postgres ]
     fi
+    if id postgres >/dev/null 2>&1; then
+        mkdir -p shared managed/etc
+        rm -rf copied && cp -a orders/db2 copied
+        echo 'host all all 10.0.0.0/8 reject' | tee shared/rules.conf >copied/pg_hba.conf
+        echo 'staff anna app' >copied/pg_ident.conf
+        echo 'staff bert app' >shared/names.conf
+        touch copied/postgresql.conf copied/server.{crt,key} shared/host.crt
+        echo own >shared/host.key
+        printf '# %s is a copy of %s\n' pg_hba.conf "$PWD/shared/rules.conf" pg_ident.conf "$PWD/shared/names.conf" \
+            postgresql.conf "$PWD/shared/missing.conf" server.crt "$PWD/shared/host.crt" server.key "$PWD/shared/host.key" >>copied/node.conf
+        printf '%s\n' 'pg_hba_file = pg_hba.conf' 'pg_ident_file = pg_ident.conf' 'pg_conf_file = postgresql.conf' 'pg.ssl = off' \
+            'pg.ssl_cert_file = server.crt' 'pg.ssl_key_file = server.key' >>copied/node.conf
+        text=$(cd managed && member add ../copied 2>&1)
+        if [ -d managed/etc/db2 ]; then
+            names() { grep -qxF "$1" managed/etc/db2/node.conf; }
+            verdict "the host's identical file replaces the copy" names "pg_hba_file = '$PWD/shared/rules.conf'"
+            verdict 'which is removed' [ ! -e managed/etc/db2/pg_hba.conf ]
+            verdict 'a file that differs does not' names 'pg_ident_file = pg_ident.conf'
+            verdict 'nor does a missing one' names 'pg_conf_file = postgresql.conf'
+            verdict 'and both are reported' [ "$(grep -c '^Warning: db2 reads the copy' <<<"$text")" = 2 ]
+            verdict "the host's own certificate and key are used" names "pg.ssl_key_file = '$PWD/shared/host.key'"
+        fi
+    fi
     [ ! -e etc/pgmesh.conf ] ||
         verdict 'the command pgmesh is told where that member answers' grep -q '^control = .*/state/ask.sock$' etc/pgmesh.conf
     if command -v pg_conftool >/dev/null && [ -x /usr/lib/postgresql/15/bin/postgres ] && [ ! -d /run/systemd/system ]; then

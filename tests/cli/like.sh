@@ -68,6 +68,31 @@ run "${add[@]/%etc\/db1/etc/placed}" "db21,database,fra,$net.41:7400" --out db21
 verdict 'a certificate is expected at the same place, under the new name' has 'pg.ssl_cert_file = /etc/ssl/db21/db21.crt' db21
 verdict 'and a path without the name stays' has 'pg.ssl_key_file = /etc/ssl/db10/own.key' db21
 verdict 'the places are told' grep -q /etc/ssl/db21/db21.crt <<<"$err"
+# Files that configuration management keeps outside the member's directory. Only applications verify the certificate.
+cp -r orders/db1 etc/managed
+mkdir shared managed-data
+for file in rules.conf names.conf tuning.conf clients.crt revoked.pem db1.crt db1.key host.crt host.key; do echo "# $file" >"shared/$file"; done
+sed -i '/^data_dir/d' etc/managed/node.conf
+printf '%s\n' "data_dir = $PWD/managed-data" "pg_hba_file = $PWD/shared/rules.conf" "pg_ident_file = $PWD/shared/names.conf" \
+    "pg_conf_file = $PWD/shared/tuning.conf" "pg.ssl_ca_file = $PWD/shared/clients.crt" "pg.ssl_crl_file = $PWD/shared/revoked.pem" >>etc/managed/node.conf
+add_managed() { run "${add[@]/%etc\/db1/etc/managed}" "db$1,database,fra,$net.$1:7400,data=/srv/db$1" --out "db$1"; } # number
+printf '%s\n' "ssl_cert_file = '$PWD/shared/db1.crt'" "ssl_key_file = '$PWD/shared/db1.key'" >managed-data/postgresql.conf
+echo "include 'postgresql.conf'" >managed-data/pgmesh.conf
+add_managed 50
+verdict "a certificate in postgresql.conf is expected under the new name" has "pg.ssl_cert_file = $PWD/shared/db50.crt" db50
+for file in rules.conf names.conf tuning.conf clients.crt revoked.pem; do
+    verdict "a copy of the shared $file is announced" grep -q "db50 gets a copy of .*/shared/$file" <<<"$err"
+done
+rm managed-data/*
+printf '%s\n' "pg.ssl_cert_file = $PWD/shared/db1.crt" "pg.ssl_key_file = $PWD/shared/db1.key" >>etc/managed/node.conf
+add_managed 51
+verdict 'so is one in node.conf, with its key' has "pg.ssl_key_file = $PWD/shared/db51.key" db51
+verdict "the other server's key is not handed out" [ ! -e db51/server.key ]
+verdict 'and the path is printed' grep -q /shared/db51.crt <<<"$err"
+sed -i 's,shared/db1,shared/host,' etc/managed/node.conf
+add_managed 52
+verdict 'a certificate that may be for all servers is copied' cmp shared/host.crt db52/server.crt
+verdict 'with a notice' grep -q 'db52 gets a copy of the TLS certificate of db1' <<<"$err"
 # What a database was adopted with is in files beside its node.conf, and in its data directory.
 cp -r etc/db1 etc/old
 mkdir data

@@ -30,6 +30,7 @@ struct beside {
     struct {
         char *bytes; /* NULL: there is none */
         size_t n;
+        char original[FILE_PATH_SIZE]; /* its path, if it was copied from outside a member's directory */
     } files[BESIDE_COUNT];
 };
 

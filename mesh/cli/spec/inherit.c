@@ -10,6 +10,7 @@
 
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/common/output.h"
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 
@@ -52,25 +53,81 @@ static bool is_of_one_host(const struct config *c, enum beside_kind kind)
     return c->pg_tls == CONFIG_TLS_VERIFY && (kind == BESIDE_CERT || kind == BESIDE_KEY);
 }
 
-/* The new host is expected to have its own certificate or key at the same place, with its name instead of the other member's.
- * A place in the member's directory or data directory cannot be prepared, because those do not exist yet. */
+static bool is_within(const char *path, const char *folder)
+{
+    return strstr(path, text("%s/", folder)) == path;
+}
+
+/* Tells whether another host can have a file at this path before its member's directory and data directory exist. */
+static bool is_outside(const struct config *c, const char *path)
+{
+    char folder[PATH_MAX];
+    return path[0] == '/' && !is_within(path, c->data_dir) && !is_within(path, c->folder) &&
+           !(realpath(c->folder, folder) != NULL && is_within(path, folder));
+}
+
+/* Finds the member's name as a whole word, from `at` on.  `at` must not be the start of its string. */
+static const char *find_name(const struct config *c, const char *at)
+{
+    size_t n = strlen(c->member);
+    while ((at = strstr(at, c->member)) != NULL &&
+           (isalnum((unsigned char)at[-1]) || isalnum((unsigned char)at[n])))
+        at++;
+    return at;
+}
+
+/* The new host is expected to have its own file at the same place, with its name instead of the other member's. */
 static bool take_own_path(struct plan *p, const struct config *c, const char *option, const char *path,
                           struct problem *err)
 {
-    char folder[PATH_MAX];
-    if (path[0] != '/' || strstr(path, text("%s/", c->data_dir)) == path ||
-        (realpath(c->folder, folder) != NULL && strstr(path, text("%s/", folder)) == path))
-        return true;
     char own[FILE_PATH_SIZE];
     struct text t = {own, sizeof own, 0};
-    size_t n = strlen(c->member);
-    for (const char *at = path; *at != '\0';) {
-        bool named = strncmp(at, c->member, n) == 0 && !isalnum((unsigned char)at[-1]) &&
-                     !isalnum((unsigned char)at[n]);
-        text_put(&t, named ? "%s" : "%.1s", named ? p->members[0].name : at);
-        at += named ? n : 1;
+    if (!is_outside(c, path))
+        return true;
+
+    for (const char *name = find_name(c, path + 1); name != NULL; name = find_name(c, path)) {
+        text_put(&t, "%.*s%s", (int)(name - path), path, p->members[0].name);
+        path = name + strlen(c->member);
     }
+    text_put(&t, "%s", path);
     return put_setting(p, option, own, err);
+}
+
+static const char *find_parameter(const struct config *c, const struct pgconf *in_force, const char *name)
+{
+    for (int i = 0; i < c->n_parameters; i++)
+        if (strcmp(c->parameters[i].name, name) == 0)
+            return c->parameters[i].value;
+    return pgconf_value(in_force, name, "");
+}
+
+/* A certificate whose path has the member's name is made for that host, and applications may verify it.  The path can also
+ * come from postgresql.conf, which a clone would bring along unchanged. */
+static bool take_named_certificate(struct plan *p, const struct config *c, struct problem *err)
+{
+    struct pgconf in_force = {0};
+    struct problem unreadable = {0};
+    if (c->pg_tls_cert[0] == '\0')
+        pgconf_read(&in_force, text("%s/pgmesh.conf", c->data_dir), &unreadable);
+
+    const char *cert = find_parameter(c, &in_force, "ssl_cert_file");
+    const char *key = find_parameter(c, &in_force, "ssl_key_file");
+    bool is_named = is_outside(c, cert) && is_outside(c, key) && find_name(c, cert + 1) != NULL;
+    bool good = !is_named || (take_own_path(p, c, "pg.ssl_cert_file", cert, err) &&
+                              take_own_path(p, c, "pg.ssl_key_file", key, err));
+
+    pgconf_close(&in_force);
+    return good;
+}
+
+/* Names the copy in node.conf.  Whoever maintains an original outside the member's directory does not know of that copy, so
+ * its path is kept for the new host. */
+static bool name_copy(struct plan *p, const struct config *c, enum beside_kind kind, const char *original,
+                      struct problem *err)
+{
+    if (is_outside(c, original))
+        snprintf(p->beside.files[kind].original, FILE_PATH_SIZE, "%s", original);
+    return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
 /* A certificate or key beside node.conf, or elsewhere on this host, goes with the new member; one in the data directory with the data. */
@@ -83,11 +140,8 @@ static bool take_parameter(struct plan *p, const struct config *c, const struct 
     if (is_of_one_host(c, kind))
         return take_own_path(p, c, option, value, err);
     if (kind != BESIDE_COUNT && value[0] != '\0' && !extra_files_is_everywhere(value) &&
-        !is_said(p, option) && file_path(path, c->folder, value) && access(path, F_OK) == 0) {
-        if (!extra_files_read(&p->beside, kind, path, err))
-            return false;
-        value = beside_rows[kind].file;
-    }
+        !is_said(p, option) && file_path(path, c->folder, value) && access(path, F_OK) == 0)
+        return extra_files_read(&p->beside, kind, path, err) && name_copy(p, c, kind, value, err);
     return put_setting(p, option, value, err);
 }
 
@@ -119,7 +173,7 @@ static bool take_lines(struct plan *p, const struct config *c, enum beside_kind 
         return good;
     }
     extra_files_set(&p->beside, kind, lines, size);
-    return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
+    return name_copy(p, c, kind, path, err);
 }
 
 /* Those that no option names. */
@@ -134,16 +188,14 @@ static bool take_plain(struct plan *p, const struct config *c, struct problem *e
 }
 
 /* A file that is the same for all databases: a copy of it goes along. */
-static bool take_file(struct plan *p, enum beside_kind kind, const char *value, struct problem *err)
+static bool take_file(struct plan *p, const struct config *c, enum beside_kind kind, const char *value,
+                      struct problem *err)
 {
     const char *option = beside_rows[kind].option;
     if (value[0] == '\0' || is_said(p, option))
         return true;
-    if (access(value, R_OK) == 0) {
-        if (!extra_files_read(&p->beside, kind, value, err))
-            return false;
-        value = beside_rows[kind].file;
-    }
+    if (access(value, R_OK) == 0)
+        return extra_files_read(&p->beside, kind, value, err) && name_copy(p, c, kind, value, err);
     return put_setting(p, option, value, err);
 }
 
@@ -152,10 +204,12 @@ static bool take_settings(struct plan *p, const struct like *l, const struct con
 {
     const struct config *c = &l->settings;
     char value[CONFIG_SHOWN_SIZE], usual[CONFIG_SHOWN_SIZE];
-    if (!take_file(p, BESIDE_TLS_CA, c->pg_tls_ca, err) || !take_file(p, BESIDE_CONF, c->pg_conf_file, err))
+    if (!take_file(p, c, BESIDE_TLS_CA, c->pg_tls_ca, err) ||
+        !take_file(p, c, BESIDE_CONF, c->pg_conf_file, err))
         return false;
-    if (p->members[0].role == ROLE_DATABASE && (!take_own_path(p, c, "pg_tls_cert", c->pg_tls_cert, err) ||
-                                                !take_own_path(p, c, "pg_tls_key", c->pg_tls_key, err)))
+    if (p->members[0].role == ROLE_DATABASE &&
+        (!take_own_path(p, c, "pg_tls_cert", c->pg_tls_cert, err) ||
+         !take_own_path(p, c, "pg_tls_key", c->pg_tls_key, err) || !take_named_certificate(p, c, err)))
         return false;
 
     /* Only values that differ from the profile's defaults are copied, so the profile itself always is. */
@@ -217,6 +271,27 @@ static void report_access(struct output *out, const struct config *c, const stru
             "It gets a copy of those rules beside its node.conf. Make later changes there.");
 }
 
+static void report_copies(struct output *out, const struct config *c, const struct plan *p)
+{
+    const struct plan_member *m = &p->members[0];
+
+    if (plan_has_beside(p, m, BESIDE_CERT))
+        output_notice(out, text("%s gets a copy of the TLS certificate of %s", m->name, c->member),
+                      "If applications use sslmode=verify-full, it must be valid for the new host too. "
+                      "Otherwise give that host its own (docs/security/tls.md).");
+
+    for (int kind = 0; kind < BESIDE_COUNT; kind++) {
+        const char *original = p->beside.files[kind].original;
+        if (kind == BESIDE_CERT || kind == BESIDE_KEY || original[0] == '\0')
+            continue;
+        output_notice(
+            out, text("%s gets a copy of \"%s\", which will not follow later changes", m->name, original),
+            text("To use the original path, put that file on the new host before you install the member, "
+                 "or set %s in its node.conf.",
+                 beside_rows[kind].option));
+    }
+}
+
 void inherit_report_needs(struct output *out, const struct like *l, const struct plan *p)
 {
     const struct plan_member *m = &p->members[0];
@@ -244,6 +319,7 @@ void inherit_report_needs(struct output *out, const struct like *l, const struct
     }
 
     report_access(out, &l->settings, p);
+    report_copies(out, &l->settings, p);
 }
 
 bool inherit_take_settings(const struct like *l, struct plan *p, struct problem *err)
