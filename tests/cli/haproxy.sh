@@ -49,8 +49,8 @@ sed -e "s,127\.0\.0\.1:,$net.3:,; s,10\.0\.[12]\.[12]:,$net.2:,; s,timeout queue
 printf 'frontend stats\n mode http\n bind %s:9001\n stats enable\n stats uri /\n' "$net.3" >>shipped.cfg
 verdict 'the shipped file is taken without a warning' haproxy -q -c -dW -f shipped.cfg
 start shipped haproxy -db -f shipped.cfg
-all_down() { [ "$(curl -sf "http://$net.3:9001/;csv" | awk -F, '$2 ~ /^db/ && $18 == "DOWN" && $37 ~ /^L7/' | wc -l)" = 6 ]; }
-verdict 'with it no server is up: there is no primary and no replica' await all_down
+all_down() { [ "$(curl -sf "http://$net.3:$1/;csv" | awk -F, '$2 ~ /^db/ && $18 == "DOWN" && $37 == "L7STS"' | wc -l)" = 6 ]; } # port
+verdict 'with it no server is up: there is no primary and no replica' await all_down 9001
 is_closed() { # port: the other end closes without a word; a status above 128 is the time limit
     local line status client
     exec {client}<>"/dev/tcp/$net.3/$1" || return 1
@@ -61,3 +61,12 @@ is_closed() { # port: the other end closes without a word; a status above 128 is
 }
 verdict 'a client that wants to write is turned away, not kept waiting' is_closed 5000
 verdict 'one that wants to read as well' is_closed 5001
+
+# With a certificate, pgmesh-http answers only HTTPS. The shipped file has a line for that.
+openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=db -keyout tls.key -out tls.crt 2>/dev/null
+printf 'http_listen = %s:8008\nhttp_tls_cert = %s\nhttp_tls_key = %s\n' "$net.3" "$PWD/tls.crt" "$PWD/tls.key" >>orders/wit2/node.conf
+start https "$http" --config orders/wit2/node.conf
+sed -e "s,$net\.2:,$net.3:,; s,:500\([01]\)$,:600\1,; s,:9001,:9002,; s,# \(default-server check-ssl\),\1," shipped.cfg >tls.cfg
+verdict 'the shipped file is taken with its line for HTTPS' haproxy -q -c -dW -f tls.cfg
+start tls haproxy -db -f tls.cfg
+verdict 'every check then gets an answer' await all_down 9002
