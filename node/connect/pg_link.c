@@ -18,8 +18,9 @@ bool pg_link_await(int fd, short events, const struct pg_link_wait *w)
         int64_t left = span_to_ms(instant_elapsed_least(w->end, clock_now()));
         if (left < 0)
             return false;
+        int ms = w->step_ms > 0 && w->step_ms <= left ? w->step_ms : (int)left + 1;
         if (!w->rest)
-            return poll(p, 2, (int)left + 1) > 0 && p[0].revents && !p[1].revents;
+            return poll(p, 2, ms) > 0 && p[0].revents && !p[1].revents;
         if (!w->rest(w->arg, p[0].fd, events, (int)left + 1))
             return false;
         if (poll(p, 1, 0) > 0)

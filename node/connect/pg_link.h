@@ -23,6 +23,7 @@ struct pg_link_wait {
     /* Waits in another way than by poll(): until `fd` may be ready, or for a while.  false: give up.  NULL: by poll(). */
     bool (*rest)(void *arg, int fd, short events, int ms);
     void *arg;
+    int step_ms; /* the longest wait for each reply of the server, without `rest`; 0: only `end` counts */
 };
 /* Until `fd` is ready; false: the time is up, or the caller has something else to do. */
 bool pg_link_await(int fd, short events, const struct pg_link_wait *wait);

@@ -22,7 +22,8 @@ enum {
     PRIMARY_EVERY_MS = 200, /* as often as a calm member tells the others */
     UNCONFIRMED_EVERY_MS = 100,
     OTHERS_EVERY_MS = 10000,
-    ASK_MS = 500,
+    ASK_MS = 500,    /* for each reply of a server */
+    LOGIN_MS = 5000, /* for all round trips of a login.  Only the primary gets it, because it must be asked on time. */
     WRITE_MS = 3000,
     VOUCH_MS = 2000 /* the local port relies for so long on an answer of the primary */
 };
@@ -172,8 +173,9 @@ static void ask(struct observer *o, int i, const struct routing *route)
                                      .self = o->self,
                                      .to = m,
                                      .write = primary && o->confirmed != route->term,
-                                     .end = instant_add(asked, span_ms(ASK_MS)),
-                                     .wake = o->wake};
+                                     .wait = {.end = instant_add(asked, span_ms(primary ? LOGIN_MS : ASK_MS)),
+                                              .wake = o->wake,
+                                              .step_ms = ASK_MS}};
     if (getrandom(&q.nonce, sizeof q.nonce, 0) != sizeof q.nonce)
         return;
     long long asked_ms = clock_ms();

@@ -5,14 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "node/connect/pg_link.h"
 #include "node/connect/pg_sqlstate.h"
 #include "node/connect/pg_tls.h"
 
 static PGconn *dial(const struct pg_observer_question *q, const char *database)
 {
     char port[8], why[300] = "", code[PG_SQLSTATE_SIZE];
-    struct pg_link_wait wait = {.end = q->end, .wake = q->wake};
     const char *keys[8 + PG_TLS_WORDS + 1] = {"port",    "user",       "dbname",           "passfile",
                                               "options", "gssencmode", "application_name", "tcp_user_timeout"};
     const char *values[8 + PG_TLS_WORDS + 1] = {
@@ -26,7 +24,7 @@ static PGconn *dial(const struct pg_observer_question *q, const char *database)
     PGconn *c = pg_link_begin(keys, values, false);
     if (c)
         PQsetErrorVerbosity(c, PQERRORS_VERBOSE);
-    c = pg_link_finish(c, wait, why, sizeof why);
+    c = pg_link_finish(c, q->wait, why, sizeof why);
     pg_sqlstate_read(why, code, NULL, 0);
     bool no_database = !c && (strcmp(code, "3D000") == 0 || strcmp(code, "55000") == 0);
     return no_database && strcmp(database, "template1") != 0 ? dial(q, "template1") : c;
@@ -51,7 +49,7 @@ static enum pg_observer_answer ask(PGconn *c, const struct pg_observer_question 
              "SELECT %" PRId64 "::bigint, pg_is_in_recovery(), %s,"
              " CASE WHEN NOT pg_is_in_recovery() THEN pg_walfile_name(pg_current_wal_lsn()) END",
              nonce, write);
-    PGresult *r = pg_link_query(c, sql, (struct pg_link_wait){.end = q->end, .wake = q->wake});
+    PGresult *r = pg_link_query(c, sql, q->wait);
     enum pg_observer_answer answer = PG_OBSERVER_SILENT;
     if (PQresultStatus(r) == PGRES_TUPLES_OK && strtoll(PQgetvalue(r, 0, 0), NULL, 10) == nonce)
         answer = PQgetvalue(r, 0, 1)[0] == 't' ? PG_OBSERVER_STANDBY

@@ -4,7 +4,7 @@
 
 #include "mesh/io/config/config.h"
 #include "node/connect/databases.h"
-#include "policy/instant.h"
+#include "node/connect/pg_link.h"
 
 /* WRITTEN: a primary, and the write that was asked for is committed: flushed, and confirmed by its synchronous standbys. */
 enum pg_observer_answer { PG_OBSERVER_SILENT, PG_OBSERVER_STANDBY, PG_OBSERVER_PRIMARY, PG_OBSERVER_WRITTEN };
@@ -15,8 +15,7 @@ struct pg_observer_question {
     const struct hand_member *to;
     uint64_t nonce;
     bool write; /* a WAL message in a transaction of its own: needs no table and no privilege */
-    instant end;
-    int wake; /* an eventfd that ends the wait early; -1: none */
+    struct pg_link_wait wait; /* for the login, if one is needed, and the answer together */
 };
 /* Asks over *conn (opened when NULL, closed and NULL after a failure).  Sets *timeline to 0 unless a primary answers. */
 enum pg_observer_answer pg_observer_ask(void **conn, const struct pg_observer_question *q, uint32_t *timeline);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A local port opens new sessions over a link whose round trip is longer than its usual limit for a TCP handshake.
+# An observer logs in to a primary on another continent.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../drivers.sh"
 . "$(dirname "$0")/../lib/faults.sh"
@@ -8,6 +9,7 @@ live_begin local_port_slow_link
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
+member app observer -
 member web host lux
 live_network
 unset 'MEMBERS[-1]'
@@ -34,4 +36,14 @@ kill -INT "$sleeper"
 expect 'its cancel request arrives' await 20 not is_asleep
 good_cable web
 expect 'and so does one after the link has recovered' await 20 reaches_primary
+
+find_observer() { # former pid
+    observer=$(sql db1 "SELECT pid FROM pg_stat_activity WHERE usename = 'pgmesh_observer' AND query ~ 'pg_is_in_recovery' AND pid <> $1")
+    [ -n "$observer" ]
+}
+must 'the observer has a session' await 20 find_observer 0
+must 'its round trip becomes 200 ms' bad_cable app --delay-ms 100
+logged terminate.txt sql db1 "SELECT pg_terminate_backend($observer)"
+expect 'it logs in again' await 20 find_observer "$observer"
+expect 'and is in contact with the primary' await 20 answers_without db1 'no contact' status
 exit "$failed"

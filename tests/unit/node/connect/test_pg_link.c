@@ -1,9 +1,12 @@
-/* A passfile that an editor has saved: libpq finds the password in it. */
+/* libpq finds the password in a passfile that an editor has saved, and a wait ends at its nearest limit. */
 // LINK: node/connect/pg_link.c
 #define _GNU_SOURCE
+#include "mesh/io/util/clock.h"
 #include "node/connect/pg_link.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
+
+#include <poll.h>
 
 static const struct row {
     const char *name, *text, *password;
@@ -28,11 +31,33 @@ START_TEST(passwords_are_found)
 }
 END_TEST
 
+static const struct limit {
+    const char *name;
+    int total_ms, step_ms;
+} limits[] = {
+    {"no limit for a step", 100, 0},
+    {"the step ends first", 60000, 100},
+    {"the whole ends first", 100, 60000},
+};
+
+START_TEST(a_silent_server_costs_the_shorter_limit)
+{
+    const struct limit *row = &limits[_i];
+    const long long began_ms = clock_ms();
+    const struct pg_link_wait wait = {
+        .end = instant_add(clock_now(), span_ms(row->total_ms)), .wake = -1, .step_ms = row->step_ms};
+
+    ck_assert(!pg_link_await(-1, POLLIN, &wait));
+    EXPECT_INT(clock_ms() - began_ms >= 90 && clock_ms() - began_ms < 30000, true, row);
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pg_link");
     TCase *all = suite_case(suite, "passfile");
     tcase_add_checked_fixture(all, scratch_open, scratch_close);
     tcase_add_loop_test(all, passwords_are_found, 0, ROWS(rows));
+    tcase_add_loop_test(all, a_silent_server_costs_the_shorter_limit, 0, ROWS(limits));
     return suite_run(suite);
 }

@@ -134,8 +134,7 @@ START_TEST(a_server_that_is_not_there)
         struct pg_observer_question q = {.config = &config,
                                          .to = &nowhere,
                                          .write = true,
-                                         .end = instant_add(clock_now(), span_ms(500)),
-                                         .wake = wake};
+                                         .wait = {.end = instant_add(clock_now(), span_ms(500)), .wake = wake}};
         uint32_t timeline;
         ck_assert_int_eq(pg_observer_ask(&connection, &q, &timeline), PG_OBSERVER_SILENT);
         if (i == WARM) {
