@@ -87,7 +87,7 @@ struct connection {
     bool replication;      /* never idle, so a drain does not wait for it */
     bool idle;             /* between transactions; if encrypted, the server spoke last */
     bool awaits_answer;    /* the client spoke last, or the server has not finished */
-    bool is_watched;       /* it has moved bytes since silence.c last found that it waits for nothing */
+    bool is_watched;       /* it has moved bytes since silence.c last ruled out that it waits */
     bool is_probed;        /* its server gets a keepalive every second */
     bool is_detour;        /* a reader that passed over a nearer standby, in case it is a cancel request */
     bool draining;         /* a switchover waits for its transaction */
@@ -208,7 +208,7 @@ struct tcp_info;
 void silence_watch_client(struct port *p, struct connection *c, const union port_address *peer);
 /* Call this whenever the session has moved bytes. */
 void silence_watch_server(struct port *p, struct connection *c);
-/* Decides for a session that waits for its server, and moved its last bytes `waited_ms` ago. */
+/* Decides for a session that has waited `waited_ms` for its server.  Pass 0 if it is not known to wait. */
 bool silence_proves_outage(const struct tcp_info *info, port_time waited_ms);
 void silence_run_timers(struct port *p);
 

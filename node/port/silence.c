@@ -5,8 +5,8 @@
  * waits for its server is reset once the outage has certainly lasted for ten seconds.  The reset discards whatever
  * has not arrived, so no request runs after its client was told of a failure, unless it had reached the server before.
  *
- * A server that is slow or frozen still acknowledges packets, and an idle session loses nothing by waiting, so neither
- * is a reason for a reset.  TCP_USER_TIMEOUT cannot tell those from an outage, nor a peer that merely reads slowly. */
+ * A server that is slow or frozen still acknowledges packets, and a reset would cost an idle session its transaction,
+ * locks and notifications.  TCP_USER_TIMEOUT cannot tell those from an outage, nor a peer that merely reads slowly. */
 #include "node/port/port.h"
 
 #include <netinet/tcp.h>
@@ -82,18 +82,18 @@ static void probe_server(struct connection *c, bool often)
 
 static void check_server(struct port *p, struct connection *c)
 {
-    struct tcp_info info;
+    struct tcp_info info = {0};
 
     /* In a pipeline, the answer to one request can arrive after the next one was lost. */
-    c->is_watched = read_info(&c->upstream, &info) && (c->awaits_answer || info.tcpi_unacked > 0);
-    probe_server(c, c->is_watched);
-    if (!c->is_watched)
-        return;
+    bool waits = read_info(&c->upstream, &info) && (c->awaits_answer || info.tcpi_unacked > 0);
+    probe_server(c, waits);
 
-    if (silence_proves_outage(&info, p->now - c->active_at)) {
+    /* Inside TLS, a NOTICE looks like the end of an answer, and a reader has other servers to go to. */
+    c->is_watched = waits || (c->for_replicas && c->encrypted);
+    if (c->is_watched && silence_proves_outage(&info, waits ? p->now - c->active_at : 0)) {
         connection_reset(p, c);
         p->report.resets++;
-    } else {
+    } else if (c->is_watched) {
         schedule_once(p, &p->check_at, CHECK_MS);
     }
 }

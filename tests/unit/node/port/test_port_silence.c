@@ -55,6 +55,9 @@ static const struct row {
     {"keepalives lost for longer", 13, 0, 13100, 60000, 60000, true},
     {"quick probes of a dead interface", 19, 0, 14000, 14000, 9500, false},
     {"a short outage after a long download", 0, 5, 600000, 7000, 7000, false},
+    {"a quiet reader of a working server", 0, 0, 4900, 3600000, 0, false},
+    {"a quiet reader in an outage of under twenty seconds", 4, 0, 24900, 60000, 0, false},
+    {"a quiet reader in a longer one", 4, 0, 25000, 60000, 0, true},
 };
 
 START_TEST(tells_an_outage_from_a_slow_server)
@@ -95,6 +98,22 @@ START_TEST(only_a_session_that_waits_is_probed)
     ck_assert(!is_probed());
 }
 
+/* Inside TLS, a NOTICE looks like the end of an answer. */
+START_TEST(only_an_encrypted_reader_stays_watched_when_it_is_quiet)
+{
+    const bool for_replicas = _i & 1, is_encrypted = _i & 2;
+
+    start_with_db1();
+    if (is_encrypted)
+        open_tls_session(for_replicas, DB1);
+    else
+        open_session(for_replicas, DB1);
+
+    for (int checks = 0; checks < 40; checks++)
+        ck_assert(!is_probed());
+    ck_assert_int_eq(TAILQ_FIRST(&port.open)->is_watched, for_replicas && is_encrypted);
+}
+
 /* The pieces have every size from 1 to 7 bytes, so they also split the headers. */
 START_TEST(an_encrypted_answer_ends_with_a_short_record)
 {
@@ -122,6 +141,7 @@ int main(void)
     tcase_add_loop_test(t, a_lost_request_survives_a_short_outage_and_does_not_hang_after_a_long_one, 0, 9);
     tcase_add_loop_test(t, tells_an_outage_from_a_slow_server, 0, ROWS(rows));
     tcase_add_loop_test(t, only_a_session_that_waits_is_probed, 0, 2);
+    tcase_add_loop_test(t, only_an_encrypted_reader_stays_watched_when_it_is_quiet, 0, 4);
     tcase_add_loop_test(t, an_encrypted_answer_ends_with_a_short_record, 1, 8);
     return suite_run(suite);
 }
