@@ -113,15 +113,6 @@ static int64_t time_command(struct hand *h)
     return is_same ? hand_ms_since(s->command_since) : 0;
 }
 
-static bool accepts_replication(struct hand *h)
-{
-    const struct hand_member *up = hand_member(h, h->goal.upstream);
-    PGconn *c = up ? pg_conn_open(h, PG_CONN_UPSTREAM, up, ASK_MS, true, NULL, NULL, 0) : NULL;
-
-    PQfinish(c);
-    return c != NULL;
-}
-
 /* Finds a source for the WAL at which replay waits.  Returns false if the primary has no answer, or nothing newer. */
 static bool supply_wal(struct hand *h, struct pg_stall_facts *f)
 {
@@ -134,11 +125,8 @@ static bool supply_wal(struct hand *h, struct pg_stall_facts *f)
         return false;
 
     /* Commits that wait for this standby can use up the primary's connections, so the other sources are tried even
-     * without its answer.  That justifies no repair, though.  If the primary is gone, a standby that runs may have the
-     * only copy of its last commits, and a segment that the archive has in part would replace it. */
-    if (answer == PRIMARY_SILENT && s->source == WAL_SOURCE_PRIMARY &&
-        (hand_ms_since(s->since) < UNASKED_MS ||
-         (hand_phase_now(h) != PG_STARTING && !accepts_replication(h))))
+     * without its answer.  That justifies no repair, though. */
+    if (answer == PRIMARY_SILENT && s->source == WAL_SOURCE_PRIMARY && hand_ms_since(s->since) < UNASKED_MS)
         return false;
 
     /* Each source gets its full time, however long replay has waited before, as during a partition. */
@@ -163,6 +151,9 @@ static void review_archive(struct hand *h)
 
     s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
     enum primary_answer answer = ask_primary(h, s->replayed);
+
+    /* A standby that is level must leave too.  If it lost its primary, a segment that the archive has only in part would
+     * replace its own. */
     if (answer == PRIMARY_HAS_WAL || answer == PRIMARY_NOT_AHEAD)
         pg_wal_sources_leave_archive(h);
 }
