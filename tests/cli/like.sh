@@ -86,8 +86,8 @@ done
 rm managed-data/*
 printf '%s\n' "pg.ssl_cert_file = $PWD/shared/db1.crt" "pg.ssl_key_file = $PWD/shared/db1.key" >>etc/managed/node.conf
 add_managed 51
-verdict 'so is one in node.conf, with its key' has "pg.ssl_key_file = $PWD/shared/db51.key" db51
-verdict "the other server's key is not handed out" [ ! -e db51/server.key ]
+verdict 'one in node.conf is copied, so that a host without its own still starts' cmp shared/db1.key db51/server.key
+verdict 'the installer looks for its own under the new name' has "# server.key is a copy of $PWD/shared/db51.key" db51
 verdict 'and the path is printed' grep -q /shared/db51.crt <<<"$err"
 sed -i 's,shared/db1,shared/host,' etc/managed/node.conf
 add_managed 52

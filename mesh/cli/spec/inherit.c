@@ -77,41 +77,39 @@ static const char *find_name(const struct config *c, const char *at)
 }
 
 /* The new host is expected to have its own file at the same place, with its name instead of the other member's. */
-static bool take_own_path(struct plan *p, const struct config *c, const char *option, const char *path,
-                          struct problem *err)
+static const char *rename_path(const struct plan *p, const struct config *c, const char *path)
 {
     char own[FILE_PATH_SIZE];
     struct text t = {own, sizeof own, 0};
-    if (!is_outside(c, path))
-        return true;
 
     for (const char *name = find_name(c, path + 1); name != NULL; name = find_name(c, path)) {
         text_put(&t, "%.*s%s", (int)(name - path), path, p->members[0].name);
         path = name + strlen(c->member);
     }
     text_put(&t, "%s", path);
-    return put_setting(p, option, own, err);
+    return text("%s", own);
 }
 
-static const char *find_parameter(const struct config *c, const struct pgconf *in_force, const char *name)
+static bool take_own_path(struct plan *p, const struct config *c, const char *option, const char *path,
+                          struct problem *err)
 {
-    for (int i = 0; i < c->n_parameters; i++)
-        if (strcmp(c->parameters[i].name, name) == 0)
-            return c->parameters[i].value;
-    return pgconf_value(in_force, name, "");
+    return !is_outside(c, path) || put_setting(p, option, rename_path(p, c, path), err);
 }
 
-/* A certificate whose path has the member's name is made for that host, and applications may verify it.  The path can also
- * come from postgresql.conf, which a clone would bring along unchanged. */
+/* A clone brings postgresql.conf along, where the path of a certificate may have another member's name. */
 static bool take_named_certificate(struct plan *p, const struct config *c, struct problem *err)
 {
     struct pgconf in_force = {0};
     struct problem unreadable = {0};
+
+    for (int i = 0; i < c->n_parameters; i++)
+        if (strcmp(c->parameters[i].name, "ssl_cert_file") == 0)
+            return true;
     if (c->pg_tls_cert[0] == '\0')
         pgconf_read(&in_force, text("%s/pgmesh.conf", c->data_dir), &unreadable);
 
-    const char *cert = find_parameter(c, &in_force, "ssl_cert_file");
-    const char *key = find_parameter(c, &in_force, "ssl_key_file");
+    const char *cert = pgconf_value(&in_force, "ssl_cert_file", "");
+    const char *key = pgconf_value(&in_force, "ssl_key_file", "");
     bool is_named = is_outside(c, cert) && is_outside(c, key) && find_name(c, cert + 1) != NULL;
     bool good = !is_named || (take_own_path(p, c, "pg.ssl_cert_file", cert, err) &&
                               take_own_path(p, c, "pg.ssl_key_file", key, err));
@@ -125,8 +123,11 @@ static bool take_named_certificate(struct plan *p, const struct config *c, struc
 static bool name_copy(struct plan *p, const struct config *c, enum beside_kind kind, const char *original,
                       struct problem *err)
 {
+    bool is_per_host = kind == BESIDE_CERT || kind == BESIDE_KEY;
+
     if (is_outside(c, original))
-        snprintf(p->beside.files[kind].original, FILE_PATH_SIZE, "%s", original);
+        snprintf(p->beside.files[kind].original, FILE_PATH_SIZE, "%s",
+                 is_per_host ? rename_path(p, c, original) : original);
     return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
 }
 
@@ -274,11 +275,14 @@ static void report_access(struct output *out, const struct config *c, const stru
 static void report_copies(struct output *out, const struct config *c, const struct plan *p)
 {
     const struct plan_member *m = &p->members[0];
+    const char *own = p->beside.files[BESIDE_CERT].original;
 
     if (plan_has_beside(p, m, BESIDE_CERT))
-        output_notice(out, text("%s gets a copy of the TLS certificate of %s", m->name, c->member),
-                      "If applications use sslmode=verify-full, it must be valid for the new host too. "
-                      "Otherwise give that host its own (docs/security/tls.md).");
+        output_notice(
+            out, text("%s gets a copy of the TLS certificate of %s", m->name, c->member),
+            text("If applications use sslmode=verify-full, it must be valid for the new host too. "
+                 "Otherwise give that host its own%s before you install the member (docs/security/tls.md).",
+                 own[0] != '\0' ? text(" as \"%s\"", own) : ""));
 
     for (int kind = 0; kind < BESIDE_COUNT; kind++) {
         const char *original = p->beside.files[kind].original;
