@@ -243,13 +243,13 @@ bool directory_is_listed(const struct core *c, const struct record *r)
     return record_lists(r, c->self, c->disk.dir);
 }
 
-/* A standby that differs from its primary is trusted only as far as the sync set vouches for it.  Under async nothing
- * does, and it may have the only copy of the last commits. */
 bool is_forced_on_us(const struct core *c)
 {
     return c->failover.armed && c->failover.command.target == c->self && c->failover.command.allow_data_loss;
 }
 
+/* A standby that differs from its primary is trusted only as far as the sync set vouches for it.  Under async nothing
+ * does, and it may have the only copy of the last commits. */
 bool wal_is_suspect(const struct core *c)
 {
     const struct record *r = decided(c);
