@@ -5,7 +5,7 @@
 
 /* How long an election waits for the server that it prefers, in units of seal_wait. */
 enum { FAVORITE_WAITS = 25 };
-/* How long it waits in async mode for a copy of another standby's WAL, and in any mode for a primary that restarts. */
+/* How long it waits in async mode for commits that another standby has, and in any mode for a primary that restarts. */
 enum { STANDBY_WAL_MS = 10000, PRIMARY_RETURN_MS = 30000 };
 /* A reported position is a heartbeat old, so a lead of less than this says little. */
 enum { LEAD_SHIFT = 20 };
@@ -137,16 +137,6 @@ static member_id find_favorite(const struct succession *s, const struct candidat
     return MEMBER_NONE;
 }
 
-/* Its replay ends, gets stuck, or is overtaken by a copy of its WAL, so this wait needs no limit. */
-static member_id find_replaying_ahead(const struct succession *s, const struct candidate *best)
-{
-    for (const struct candidate *k = s->of; k < s->of + s->n; k++)
-        if (k->is_asked && k->is_willing && k->is_replaying && k->end.id != s->record->primary &&
-            sealed_cmp(&k->end, &best->end) > 0)
-            return k->end.id;
-    return MEMBER_NONE;
-}
-
 static member_id find_unfinished(const struct succession *s)
 {
     for (const struct candidate *k = s->of; k < s->of + s->n; k++)
@@ -174,10 +164,8 @@ static void choose_wait(const struct succession *s, const struct candidate *best
     if (may_wait_long && (is_async || !s->is_ordered) && s->of[out->who].awaits_primary &&
         !MUTANT(PRIMARY_UNAWAITED))
         add_wait(out, WAIT_PRIMARY, s->record->primary, PRIMARY_RETURN_MS - s->gone_ms);
-    if (may_wait_long && is_async && !MUTANT(WAL_UNAWAITED)) {
-        add_wait(out, WAIT_REPLAY, find_replaying_ahead(s, best), INT64_MAX);
+    if (may_wait_long && is_async && !MUTANT(WAL_UNAWAITED))
         add_wait(out, WAIT_WAL, find_ahead(s, best, s->record->primary), STANDBY_WAL_MS - s->gone_ms);
-    }
     if (!MUTANT(FAVORITE_UNAWAITED))
         add_wait(out, WAIT_FAVORITE, find_favorite(s, best, reachable),
                  FAVORITE_WAITS * (int64_t)s->seal_wait_ms - s->sufficed_ms);

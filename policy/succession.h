@@ -25,7 +25,7 @@ struct succession {
     struct candidate of[MEMBERS_MAX];
 };
 
-enum succession_wait { WAIT_NONE, WAIT_PRIMARY, WAIT_FAVORITE, WAIT_REPLAY, WAIT_WAL, WAIT_SEAL };
+enum succession_wait { WAIT_NONE, WAIT_PRIMARY, WAIT_FAVORITE, WAIT_WAL, WAIT_SEAL };
 
 /* Members are positions in `of`, or bits for them. */
 struct choice {

@@ -148,8 +148,6 @@ static void describe_participant(const struct core *c, const struct record *base
     k->is_asked = (is_self || peer_fresh(c, i, span_ms(c->set.lease_ms))) && record_is_database(base, id) &&
                   g.system_id == base->system_id && report_can_seal(&g) && !seal_is_spared(c, base, id);
     k->is_willing = database_is_willing(c, i);
-    k->is_replaying =
-        !is_self && c->peers[i].beat.seal_replay == 1 + PG_REPLAY_RUNS; /* until its seal arrives */
     k->is_target = c->disk.has_release && c->disk.release.term == decided(c)->term &&
                    c->disk.release.successor == id && (is_self ? k->is_willing : k->eligible);
     if (p->has_command)
@@ -289,34 +287,13 @@ int seals_choose(const struct core *c, const struct record *base, struct sealed_
     return add_unsealed(c, use, best, n);
 }
 
-/* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
-static bool tell_replay(struct core *c, member_id ahead)
-{
-    struct proposer *p = &c->proposer;
-    const struct sealed_statement *s = seal_find(p, ahead);
-    if (s == NULL || !seal_is_unfinished(c, s))
-        return false;
-    if (seal_is_stuck(c, ahead)) {
-        p->told_short = true;
-        event_emit(c, EV_WAL_UNREADABLE, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes,
-                   .primary = member_name(c, decided(c)->primary));
-    } else if (!p->told_replay) {
-        p->told_replay = true;
-        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes);
-    }
-    return true;
-}
-
 bool seals_are_complete(struct core *c)
 {
     struct proposer *p = &c->proposer;
     struct choice choice = hold_election(c, decided(c));
-    bool is_long =
-        !instant_is_never(c->quorum_since) && count_ms_since(c, c->quorum_since) >= c->set.lease_ms;
 
-    if (choice.wait == WAIT_REPLAY && is_long)
-        tell_replay(c, choice.awaited);
-    if (choice.wait == WAIT_PRIMARY && is_long && !p->told_replay) {
+    if (choice.wait == WAIT_PRIMARY && !p->told_replay &&
+        count_ms_since(c, c->quorum_since) >= c->set.lease_ms) {
         p->told_replay = true;
         event_emit(c, EV_PRIMARY_AWAITED, .primary = member_name(c, choice.awaited),
                    .member = c->members[choice.who].name);
@@ -334,6 +311,24 @@ bool seals_are_complete(struct core *c)
 
 /* A reachable server gets this long to restart and seal.  The limit only delays the call for an operator. */
 enum { RESTART_MS = 8000 };
+
+/* The seal that is furthest ahead has not been replayed.  Returns whether that explains the wait. */
+static bool tell_replay(struct core *c, member_id ahead)
+{
+    struct proposer *p = &c->proposer;
+    const struct sealed_statement *s = seal_find(p, ahead);
+    if (s == NULL || !seal_is_unfinished(c, s))
+        return false;
+    if (seal_is_stuck(c, ahead)) {
+        p->told_short = true;
+        event_emit(c, EV_WAL_UNREADABLE, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes,
+                   .primary = member_name(c, decided(c)->primary));
+    } else if (!p->told_replay) {
+        p->told_replay = true;
+        event_emit(c, EV_REPLAY_AWAITED, .member = member_name(c, ahead), .backlog_bytes = s->backlog_bytes);
+    }
+    return true;
+}
 
 /* Returns whether it is too early to ask for an operator, because the missing seals are of reachable servers.  One may
  * have to be restarted first, and one of an older version seals only after its replay. */

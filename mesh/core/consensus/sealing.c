@@ -235,8 +235,7 @@ static void choose_standby(const struct core *c, struct pg_goal *g)
     for (int i = 0; i < c->n_members; i++) {
         const struct pg_report *source = &c->peers[i].beat.pg;
         lsn_t end = source->lsn;
-        bool in_steps = is_sealed_in_vain(c, i) || decided(c)->durability == DURABILITY_ASYNC;
-        if (end > s->lsn + FETCH_BYTES_MAX && in_steps) /* The rest follows in further copies. */
+        if (end > s->lsn + FETCH_BYTES_MAX && is_sealed_in_vain(c, i)) /* The rest follows in further copies. */
             end = (s->lsn + FETCH_BYTES_MAX) / FETCH_UNIT * FETCH_UNIT;
         bool wanted = end > s->lsn ? end - s->lsn <= FETCH_BYTES_MAX : end == c->goal.fetch_to;
         if (!is_source(c, i) || !wanted)

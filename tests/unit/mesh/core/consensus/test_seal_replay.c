@@ -436,49 +436,6 @@ START_TEST(every_wait_has_a_reason_and_an_end)
 }
 END_TEST
 
-static void replaying_far_ahead(struct rig *r)
-{
-    r->beat[DB3].pg.lsn = RIG_LSN + (100 << 20);
-    r->beat[DB3].seal_replay = 1 + PG_REPLAY_RUNS;
-    rig_beat(r, DB3);
-}
-
-enum ending { REPLAYED, COPIED, STUCK, LOST, ENDINGS };
-
-static void run_election(struct rig *r, int ms, bool db3_seals, lsn_t own)
-{
-    const struct heartbeat *db3 = &r->beat[DB3];
-
-    for (; ms > 0 && !find_proposed(r); ms -= 100) {
-        r->n_sent = r->handled = 0;
-        if (db3_seals)
-            say_seal(r, db3->seal_replay, db3->pg.lsn, db3->seal_replay == 1 + PG_REPLAY_DONE ? 0 : 32);
-        report_own_seal(r, PG_REPLAY_DONE, own);
-        collect_promises(r);
-        rig_wait(r, 100);
-    }
-}
-
-/* In the first 15 s, the seals of db3 come too late for each ballot. */
-START_TEST(async_mode_waits_for_a_replay_until_it_ends_or_is_copied)
-{
-    struct rig *r = asking_with(async_empty, replaying_far_ahead);
-    lsn_t far = r->beat[DB3].pg.lsn;
-
-    run_election(r, 15000, false, RIG_LSN);
-    run_election(r, 15000, true, RIG_LSN);
-    ck_assert(!find_proposed(r) && rig_said(r, "+replay-awaited"));
-    ck_assert_int_eq(r->core->goal.fetch_from, DB3);
-
-    if (_i == REPLAYED || _i == STUCK)
-        r->beat[DB3].seal_replay = 1 + (_i == STUCK ? PG_REPLAY_STUCK : PG_REPLAY_DONE);
-    if (_i == LOST)
-        lose_db3(r);
-    run_election(r, 3000, _i != LOST, _i == COPIED ? far : RIG_LSN);
-    ck_assert(find_proposed(r) && find_proposed(r)->primary == (_i == REPLAYED ? DB3 : DB2));
-}
-END_TEST
-
 START_TEST(the_reported_gap_survives_a_restart_of_the_primary)
 {
     struct rig *r = asking_with(async_empty, starting_again);
@@ -504,7 +461,6 @@ int main(void)
     tcase_add_loop_test(proposing, a_standby_off_the_history_takes_over_only_by_force, 0,
                         ROWS(off_history_rows));
     tcase_add_loop_test(proposing, every_wait_has_a_reason_and_an_end, 0, ROWS(wait_rows));
-    tcase_add_loop_test(proposing, async_mode_waits_for_a_replay_until_it_ends_or_is_copied, 0, ENDINGS);
     tcase_add_test(proposing, the_reported_gap_survives_a_restart_of_the_primary);
     return suite_run(suite);
 }
