@@ -19,7 +19,7 @@ must 'the primary drops the WAL that it needs' await 60 is_gone
 start db2
 must 'the standby reads the archive' await 60 grep -qa archive_reading "$work/log/db2.log"
 must 'it streams again' await 60 settled 1
-expect 'it then leaves the archive, although the primary is idle' await 5 is_archive_shut
+expect 'it then leaves the archive, although the primary is idle' within 3 is_archive_shut
 
 # Barman delivers a segment that it has received in part.
 must 'failover is paused' logged pause.txt pgmesh_as db1 pause
