@@ -54,10 +54,14 @@ if [ "$(id -u)" = 0 ]; then
         echo 'staff bert app' >shared/names.conf
         touch copied/postgresql.conf copied/server.{crt,key} shared/host.crt
         echo own >shared/host.key
+        chown postgres: shared/host.key && chmod 640 shared/host.key
         printf '# %s is a copy of %s\n' pg_hba.conf "$PWD/shared/rules.conf" pg_ident.conf "$PWD/shared/names.conf" \
             postgresql.conf "$PWD/shared/missing.conf" server.crt "$PWD/shared/host.crt" server.key "$PWD/shared/host.key" >>copied/node.conf
         printf '%s\n' 'pg_hba_file = pg_hba.conf' 'pg_ident_file = pg_ident.conf' 'pg_conf_file = postgresql.conf' 'pg.ssl = off' \
             'pg.ssl_cert_file = server.crt' 'pg.ssl_key_file = server.key' >>copied/node.conf
+        (mkdir -p careless/etc && cd careless && member add ../copied) >/dev/null 2>&1
+        [ ! -d careless/etc/db2 ] || verdict 'a key that PostgreSQL would refuse does not replace the copy' [ -e careless/etc/db2/server.key ]
+        chmod 600 shared/host.key
         text=$(cd managed && member add ../copied 2>&1)
         if [ -d managed/etc/db2 ]; then
             names() { grep -qxF "$1" managed/etc/db2/node.conf; }

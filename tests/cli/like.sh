@@ -79,7 +79,7 @@ add_managed() { run "${add[@]/%etc\/db1/etc/managed}" "db$1,database,fra,$net.$1
 printf '%s\n' "ssl_cert_file = '$PWD/shared/db1.crt'" "ssl_key_file = '$PWD/shared/db1.key'" >managed-data/postgresql.conf
 echo "include 'postgresql.conf'" >managed-data/pgmesh.conf
 add_managed 50
-verdict "a certificate in postgresql.conf is expected under the new name" has "pg.ssl_cert_file = $PWD/shared/db50.crt" db50
+verdict 'a certificate in postgresql.conf keeps its path, which all servers may share' eval '! grep -q "^pg.ssl_cert_file" db50/node.conf'
 for file in rules.conf names.conf tuning.conf clients.crt revoked.pem; do
     verdict "a copy of the shared $file is announced" grep -q "db50 gets a copy of .*/shared/$file" <<<"$err"
 done

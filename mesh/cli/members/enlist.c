@@ -145,8 +145,7 @@ static void tell_certificate(struct output *out, const struct enlist *e)
     const char *option = by_certificate ? "pg_tls_cert" : "pg.ssl_cert_file";
     const char *key_option = by_certificate ? "pg_tls_key" : "pg.ssl_key_file";
     const char *cert = plan_value(&e->plan, m, option), *key = plan_value(&e->plan, m, key_option);
-    bool is_on_host = cert != NULL && key != NULL && cert[0] == '/' && !extra_files_is_everywhere(cert);
-    if (m->role != ROLE_DATABASE || !e->like.has_settings || (other->pg_tls != CONFIG_TLS_VERIFY && !is_on_host))
+    if (m->role != ROLE_DATABASE || !e->like.has_settings || other->pg_tls != CONFIG_TLS_VERIFY)
         return;
     if (cert != NULL && key != NULL)
         output_notice(out, text("%s needs its own TLS certificate before it can start", m->name),

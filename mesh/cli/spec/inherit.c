@@ -10,7 +10,6 @@
 
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/common/output.h"
-#include "mesh/io/config/pgconf.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 
@@ -94,28 +93,6 @@ static bool take_own_path(struct plan *p, const struct config *c, const char *op
                           struct problem *err)
 {
     return !is_outside(c, path) || put_setting(p, option, rename_path(p, c, path), err);
-}
-
-/* A clone brings postgresql.conf along, where the path of a certificate may have another member's name. */
-static bool take_named_certificate(struct plan *p, const struct config *c, struct problem *err)
-{
-    struct pgconf in_force = {0};
-    struct problem unreadable = {0};
-
-    for (int i = 0; i < c->n_parameters; i++)
-        if (strcmp(c->parameters[i].name, "ssl_cert_file") == 0)
-            return true;
-    if (c->pg_tls_cert[0] == '\0')
-        pgconf_read(&in_force, text("%s/pgmesh.conf", c->data_dir), &unreadable);
-
-    const char *cert = pgconf_value(&in_force, "ssl_cert_file", "");
-    const char *key = pgconf_value(&in_force, "ssl_key_file", "");
-    bool is_named = is_outside(c, cert) && is_outside(c, key) && find_name(c, cert + 1) != NULL;
-    bool good = !is_named || (take_own_path(p, c, "pg.ssl_cert_file", cert, err) &&
-                              take_own_path(p, c, "pg.ssl_key_file", key, err));
-
-    pgconf_close(&in_force);
-    return good;
 }
 
 /* Names the copy in node.conf.  Whoever maintains an original outside the member's directory does not know of that copy, so
@@ -208,9 +185,8 @@ static bool take_settings(struct plan *p, const struct like *l, const struct con
     if (!take_file(p, c, BESIDE_TLS_CA, c->pg_tls_ca, err) ||
         !take_file(p, c, BESIDE_CONF, c->pg_conf_file, err))
         return false;
-    if (p->members[0].role == ROLE_DATABASE &&
-        (!take_own_path(p, c, "pg_tls_cert", c->pg_tls_cert, err) ||
-         !take_own_path(p, c, "pg_tls_key", c->pg_tls_key, err) || !take_named_certificate(p, c, err)))
+    if (p->members[0].role == ROLE_DATABASE && (!take_own_path(p, c, "pg_tls_cert", c->pg_tls_cert, err) ||
+                                                !take_own_path(p, c, "pg_tls_key", c->pg_tls_key, err)))
         return false;
 
     /* Only values that differ from the profile's defaults are copied, so the profile itself always is. */
