@@ -141,20 +141,23 @@ static bool supply_wal(struct hand *h, struct pg_stall_facts *f)
     return answer != PRIMARY_SILENT;
 }
 
-/* While the archive supplies WAL, replay does not wait, so nothing else would notice that the primary has the rest. */
+/* While the archive supplies WAL, replay does not wait, so nothing else would notice that the primary has the rest.
+ *
+ * A standby that streams leaves at once, even if the primary answers no question.  If it lost that primary, a segment
+ * that the archive has only in part would replace its own. */
 static void review_archive(struct hand *h)
 {
     struct pg_stall *s = &h->stall;
+    bool is_served = hand_sample(h).upstream != MEMBER_NONE;
 
-    if (!h->conf.reads_archive || s->replayed == 0 || !instant_due_any(fence_now(), s->next))
+    if (!h->conf.reads_archive || s->replayed == 0)
         return;
 
-    s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
-    enum primary_answer answer = ask_primary(h, s->replayed);
-
-    /* A standby that is level must leave too.  If it lost its primary, a segment that the archive has only in part would
-     * replace its own. */
-    if (answer == PRIMARY_HAS_WAL || answer == PRIMARY_NOT_AHEAD)
+    if (!is_served && instant_due_any(fence_now(), s->next)) {
+        s->next = instant_add(fence_now(), span_ms(ASK_EVERY_MS));
+        is_served = ask_primary(h, s->replayed) == PRIMARY_HAS_WAL;
+    }
+    if (is_served)
         pg_wal_sources_leave_archive(h);
 }
 
