@@ -348,11 +348,11 @@ void pg_restore_links_note_mapped(const struct pg_restore_job *r, const char *co
     char name[FILE_PATH_SIZE], directory[FILE_PATH_SIZE], path[PATH_MAX], list[PATH_MAX] = "";
     struct text t = {list, sizeof list, 0};
 
-    while (pg_tool_command_read_mapping(&command, name, directory))
+    for (const char *at = command; pg_tool_command_read_mapping(&at, name, directory);)
         text_put(&t, "%s\n", directory);
 
-    /* A new cluster's tablespaces may be anywhere.  A command that only runs pgBackRest has copied them there. */
-    if (r->timeline == 0 && !r->is_copy && r->choice.hides_timeline)
+    /* A new cluster's tablespaces may be anywhere.  pgBackRest has copied them there. */
+    if (r->timeline == 0 && !r->is_copy && pg_tool_command_has(command, "pgbackrest"))
         text_put(&t, "/\n");
     if (text_length(&t) <= 0)
         return;

@@ -14,6 +14,7 @@ space=$work/space
 switch_wal() { sql db1 'SELECT pg_walfile_name(pg_switch_wal()) FROM txid_current(), pg_reload_conf()'; }
 is_archived() { [ -z "$(find "$work/db1/data/pg_wal/archive_status" -name '*.ready')" ]; }
 has_rows() { [ "$(sql db1 'SELECT count(*) FROM big' app 2>/dev/null)" = 100001 ]; }
+is_cleared() { [ -z "$(ls -A "$space")" ]; }
 has_failed() { grep -qa "goal_failed.*$1" "$work/log/db1.log"; } # reason
 rebuild() { # target, options of pgBackRest
     crash db1
@@ -48,4 +49,10 @@ must 'the older backup is fetched, and the target is beyond the archive' await 4
 sed -i "s/^restore_to.*/restore_to = '$moment'/" "$work/mesh/db1/node.conf"
 kill -HUP "$(guard_of db1)"
 expect 'the corrected target is reached without a cleanup' await 90 has_rows
+
+crash db1
+rm -r "${space:?}"/*
+rebuild latest '--target-timeline=current'
+must 'with a timeline of its own, the command fetches the damaged backup' await 40 has_failed 'exited with status'
+expect '... and its tablespace is removed too' await 20 is_cleared
 exit "$failed"
