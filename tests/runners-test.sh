@@ -117,6 +117,8 @@ for name in {a..l}; do cp "$work/tree/tests/live/area"/test_{z,"$name"}.sh; done
 echo '# DIVIDED' >>"$work/tree/tests/live/area/test_a.sh"
 for share in {17..26}; do "${live[2]}" --share "$share"; done | sed -n 's/^# took .*test_\(.\)\.sh$/\1/p' | sort | tr -d '\n' >"$work/end"
 expect 'ten shares run each deep test once, and a divided one in each' [ "$(<"$work/end")" = aaaaaaaaaabcdefghijklz ]
+sed -i '$a # LIMIT: 5000' "$work/tree/tests/live/area"/test_{a,b}.sh
+LIVE_DEADLINE=$((EPOCHSECONDS + 1000)) counted '2 passed, 0 failed, 1 skipped' 'only a divided test fits a long limit in' "${live[@]}" --share 1
 counted '0 passed, 1 failed' 'an unknown area' "${live[@]}" --area other
 counted '0 passed, 1 failed' 'a set without a test' "${live[@]}" --core
 

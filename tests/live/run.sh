@@ -69,7 +69,9 @@ run_test() { # file
 
 has_time_for() { # file
     local needed
-    needed=$({ limit_of "$1"; cat "$held/retries"; } | paste -sd +)
+    needed=$(limit_of "$1")
+    [ -z "${LIVE_SHARE:-}" ] || ! grep -qx '# DIVIDED' "$1" || needed=$((needed / 10))
+    needed=$({ echo "$needed"; cat "$held/retries"; } | paste -sd +)
     [ -z "${LIVE_DEADLINE:-}" ] || [ $((EPOCHSECONDS + needed)) -le "$LIVE_DEADLINE" ]
 }
 

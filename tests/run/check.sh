@@ -45,7 +45,7 @@ build_stage() { # name, limit in seconds, arguments of make...
 }
 skip() { tests/tally.sh skip "$@"; } # name, why
 # True if there is time for a stage that may be skipped; otherwise it is counted as skipped.
-# Only the last two stages need more than nine minutes, so a stage never runs without an earlier one that it needs.
+# Only Debian 13 needs more than nine minutes, so a stage never runs without an earlier one that it needs.
 has_time() { # stage, [minutes]
     [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + ${2:-9} * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
 }
@@ -204,7 +204,8 @@ check_more() {
     LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
     LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
     has_time debian-13-short 12 && LIVE_RETRY=1 stage debian-13-short 1200 tests/suite.sh trixie --short
-    has_time deep-share 15 && LIVE_RETRY=1 stage deep-share 1800 tests/live/run.sh --share "$(git rev-list --count HEAD || echo 0)"
+    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} skippable_stage deep-share 3600 \
+        tests/live/run.sh --share "$(git rev-list --count HEAD || echo 0)"
 }
 
 # ---- make check-deep and make check-long ---------------------------------------------------------------------------
