@@ -124,9 +124,7 @@ static bool cut(const struct core *c)
     return c->goal.kind == GOAL_SEAL && c->sample.goal_seq == c->goal.seq && c->sample.sealed;
 }
 
-/* A standby that was promoted by hand is on a timeline of no term, so its seal would rank below every other, whatever it had acknowledged.
- * It must not be counted in a set. */
-static bool is_off_record(const struct core *c)
+bool sealing_is_off_record(const struct core *c)
 {
     const struct record *r = decided(c);
     return directory_is_listed(c, r) && r->n_history != 0 && sealed_timeline(c) > r->timeline &&
@@ -140,7 +138,7 @@ static bool may_answer(const struct core *c)
 
     int asker = member_index(c, c->sealing.asked_by);
     bool understood = asker == c->self_index || (asker >= 0 && c->peers[asker].beat.seal_replay != 0);
-    return cut(c) && !is_off_record(c) && !wal_is_suspect(c) &&
+    return cut(c) && !sealing_is_off_record(c) && !wal_is_suspect(c) &&
            (c->sample.replay == PG_REPLAY_DONE || (understood && !MUTANT(SEAL_AFTER_REPLAY)));
 }
 

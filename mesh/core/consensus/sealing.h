@@ -9,6 +9,9 @@ enum reject on_seal(struct core *c, const struct seal *s, member_id origin);
 /* Tells whether the cluster's first start can be repeated in the next term.  This member must be the first primary,
  * must have given up its term before any primary accepted writes, and must have stopped PostgreSQL. */
 bool start_repeatable(const struct core *c);
+/* Tells whether a sync set lists our directory, although it is on a timeline of no term, as after a promotion by hand.  It
+ * then gives no seal, which would count in the set but rank below every other, whatever it had acknowledged. */
+bool sealing_is_off_record(const struct core *c);
 /* Begins to stop receiving WAL for the failover that `origin`, which may be this member, is running.  *refused is the
  * reason for a refusal, or 0. */
 enum reject sealing_begin(struct core *c, const struct seal *s, member_id origin, enum nack_reason *refused);

@@ -119,7 +119,11 @@ void on_sample(struct core *c, const struct pg_sample *s)
     measure_lag(c);
     notice_followers(c);
     drift_take_sample(c);
-    if (promoted && c->disk.dir != 0) { /* its timeline is in no record, so its seal would rank too low */
+
+    /* Under a new id, a standby that was promoted by hand may seal, because no set counts it.  If no agent saw the
+     * promotion, only the timeline shows it.  An outdated record looks the same, so that takes an operator's word. */
+    promoted |= is_forced_on_us(c) && sealing_is_off_record(c);
+    if (promoted && c->disk.dir != 0) {
         c->disk.dir = draw(c, 3);
         state_store(c);
     }

@@ -32,11 +32,23 @@ must 'failover is paused' pgmesh_as db1 pause
 crash db1
 sql db2 'SELECT pg_promote(false)' >/dev/null
 must 'it is a standby again, on its own timeline' await 30 eval '[ "$(sql db2 "SELECT pg_is_in_recovery() AND min_recovery_end_timeline > 1 FROM pg_control_recovery()" 2>/dev/null)" = t ]'
-force() {
-    pgmesh_as db2 failover --to db2 --allow-data-loss --cluster live --term "$(field db2 .term)" >>"$work/log/failover.txt" 2>&1
-    primary_is db2
+force() { # name
+    pgmesh_as "$1" failover --to "$1" --allow-data-loss --cluster live --term "$(field "$1" .term)" >>"$work/log/failover.txt" 2>&1
+    primary_is "$1"
 }
-must 'a forced failover promotes it' await 30 force
+must 'a forced failover promotes it' await 30 force db2
 expect '... with every row' [ "$(sql db2 'SELECT count(*) FROM ledger' app)" = 100 ]
 start db1
 must 'the former primary follows it' await 60 whole 1
+
+# This time no agent sees the promotion, and the server takes a write.
+must 'all have settled' await 30 settled 1
+must 'failover is paused again' pgmesh_as db2 pause
+kill -STOP "$(agent_of db1)"
+crash db2
+sql db1 'SELECT pg_promote()' >/dev/null
+sql db1 "SET synchronous_commit = local; INSERT INTO ledger VALUES (101, 'db1', '')" app
+crash db1
+start db1
+must 'a standby that was promoted without its agent can be forced too' await 40 force db1
+expect '... and keeps what it wrote' [ "$(sql db1 'SELECT count(*) FROM ledger' app)" = 101 ]

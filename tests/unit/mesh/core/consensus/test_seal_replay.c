@@ -218,14 +218,16 @@ START_TEST(an_accepted_loss_begins_the_timeline_where_replay_ends)
 }
 END_TEST
 
-/* db2 was promoted by hand, so it has a new directory id and a timeline of no term. */
+/* db2 was promoted by hand, so it has a timeline of no term.  An agent that was down at the time has not noticed. */
 static const struct {
     const char *name;
-    bool allows_loss, has_rival, is_proposed;
+    bool was_noticed, allows_loss, has_rival, is_proposed, stays_listed;
 } off_history_rows[] = {
-    {"an accepted loss promotes the only standby", true, false, true},
-    {"an order alone does not", false, false, false},
-    {"another standby would win in its place, perhaps with less WAL", true, true, false},
+    {"an accepted loss promotes the only standby", true, true, false, true, false},
+    {"an order alone does not", true, false, false, false, false},
+    {"another standby would win in its place, perhaps with less WAL", true, true, true, false, false},
+    {"unnoticed, it is promoted too, but its seal proves nothing", false, true, false, true, false},
+    {"unnoticed, an order alone changes nothing", false, false, false, false, true},
 };
 
 START_TEST(a_standby_off_the_history_takes_over_only_by_force)
@@ -236,7 +238,7 @@ START_TEST(a_standby_off_the_history_takes_over_only_by_force)
     r->beat[DB3].pg.phase = row->has_rival ? PG_RECOVERY : PG_ABSENT;
     rig_run(r, 100);
 
-    r->pg.promoted_by_hand = true;
+    r->pg.promoted_by_hand = row->was_noticed;
     r->pg.timeline = RIG_TIMELINE + 1;
     report_own_seal(r, PG_REPLAY_DONE, AHEAD);
     gone(r);
@@ -248,6 +250,11 @@ START_TEST(a_standby_off_the_history_takes_over_only_by_force)
     for (int i = 0; i < 100 && r->core->proposer.phase == PROPOSER_IDLE; i++)
         rig_run(r, 10);
     EXPECT_INT(r->core->proposer.phase == PROPOSER_PREPARE, row->is_proposed, row);
+
+    rig_sample(r);
+    rig_sample(r);
+    EXPECT_INT(r->core->proposer.n_seals, row->is_proposed, row);
+    EXPECT_INT(record_lists(decided(r->core), DB2, r->core->disk.dir), row->stays_listed, row);
 }
 END_TEST
 
