@@ -26,6 +26,7 @@ struct pg_control {
     bool standby;      /* "in archive recovery" or "shut down in recovery": a promotion has not finished */
     bool in_backup;    /* A clone or rewind has not yet replayed enough to be consistent. */
     bool checksums;    /* Data checksums are enabled. */
+    bool is_minimal;   /* wal_level is minimal, as after pg_resetwal. */
     bool rewindable;   /* wal_log_hints or checksums */
     int64_t checkpoint_s; /* when its last checkpoint began, since 1970; 0: unknown */
     uint32_t segment_bytes;

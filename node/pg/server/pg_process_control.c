@@ -82,6 +82,7 @@ bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_contr
     out->in_backup = lsn_of(t, "Backup start location") != 0;
     out->checksums = number_of(t, "Data page checksum version") > 0;
     out->rewindable = strcmp(value_of(t, "wal_log_hints setting"), "on") == 0 || out->checksums;
+    out->is_minimal = strcmp(value_of(t, "wal_level setting"), "minimal") == 0;
     out->checkpoint_s = seconds_of(t, "Time of latest checkpoint");
     out->segment_bytes = number_of(t, "Bytes per WAL segment");
     snprintf(out->nonce, sizeof out->nonce, "%s", value_of(t, "Mock authentication nonce"));

@@ -141,6 +141,10 @@ static bool was_shut_down(struct hand *h, lsn_t flushed, lsn_t reset)
  * operator could therefore not have it promoted. */
 static void raise_wal_level(struct hand *h)
 {
+    struct pg_control control;
+    if (!pg_process_control(h, &control, NULL) || !control.is_minimal || control.standby)
+        return;
+
     static struct pg_run run; /* used only by the worker thread */
     run = (struct pg_run){.program = "postgres",
                           .input = "",
@@ -180,7 +184,6 @@ static bool examine_primary(struct hand *h, const struct pg_control *control, ls
     bool has_copy = h->goal.replaceable || h->goal.recorded.n != 0;
     if (reset != 0 && has_copy && !was_shut_down(h, flushed, reset)) {
         distrust(h, "pg_resetwal has discarded this primary's WAL, which may have held commits");
-        raise_wal_level(h);
         return true;
     }
     if (failed || (!is_short && end.complete <= readable))
@@ -248,5 +251,9 @@ bool pg_wal_trust_examine(struct hand *h)
         return true;
     if (!h->content.examined)
         h->content.examined = hand_sample(h).distrusted || examine(h);
-    return hand_sample(h).distrusted != h->goal.dir;
+
+    const dir_id distrusted = hand_sample(h).distrusted;
+    if (distrusted != 0 && distrusted != h->goal.dir)
+        raise_wal_level(h);
+    return distrusted != h->goal.dir;
 }

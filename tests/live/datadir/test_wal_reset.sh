@@ -62,3 +62,17 @@ give_up() {
 }
 must 'an operator can promote it' await 40 give_up
 expect '... with the rows before its last checkpoint' has_all db1
+
+# The usual reason for a reset is damage, for which the directory is already distrusted.
+sql db1 CHECKPOINT
+read -r segment offset < <(locate_wal db1 '(pg_control_checkpoint()).redo_lsn')
+sleep 1 # The agent has to note how far the WAL was flushed.
+crash db1
+damage_wal db1 "$segment" "$offset"
+start db1
+must 'a damaged checkpoint is noticed' await 30 has_logged db1 'wal_distrusted.*unreadable'
+stop db1
+reset_wal db1
+start db1
+must 'an operator can promote it after a reset' await 40 give_up
+expect '... with its rows' has_all db1
