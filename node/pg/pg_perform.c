@@ -406,6 +406,7 @@ static void prepare_switchover(struct hand *h)
         pg_conn_command(h, h->control, "CHECKPOINT", CHECKPOINT_MS, true))
         h->checkpointed = fence_now();
     pg_slots_named_wait(h, began);
+    pg_stop_await_successor(h, began);
     pg_promote_identify(h);
 }
 

@@ -16,6 +16,7 @@
 
 #include <sys/types.h>
 
+#include "policy/instant.h"
 #include "node/pg/plan/pg_step.h"
 
 struct hand;
@@ -31,6 +32,9 @@ bool pg_stop_foreign(struct hand *h, pid_t pid);
 /* Before a stop that is planned, while everybody still writes: until the running archive_command ends, or has taken so long that the stop
  * will not wait for it.  How many milliseconds that took. */
 int64_t pg_stop_await_archive(struct hand *h);
+/* Waits until the successor confirms more WAL, for at most half of switchover_timeout since `began`.  A broken connection
+ * counts as streaming for some seconds, and a server that is stopping accepts no new one. */
+void pg_stop_await_successor(struct hand *h, instant began);
 /* Kills what a process of PostgreSQL's has started and waits for: a command of the shell.  How many. */
 int pg_stop_commands(struct hand *h, pid_t parent);
 

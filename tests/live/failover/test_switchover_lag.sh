@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A standby behind a narrow link: a switchover waits for it, refuses it or passes it over, while writes go on.
+# A standby behind a narrow or broken link: a switchover waits for it, refuses it or passes it over, while writes go on.
 # DEEP
 . "$(dirname "$0")/../lib.sh"
 live_begin switchover_lag
@@ -32,4 +32,11 @@ expect 'without --to, it is passed over' pgmesh_as app switchover --yes --warm 0
 expect 'for the standby that is level' await 10 primary_is db3
 widen db1
 must 'the others follow that one' await 90 settled 2
+
+since=$(clock)
+in_net db1 iptables -A INPUT -p tcp --sport 5432 -j DROP
+expect 'a standby whose connection has just broken is refused' refuses 'cannot switch over to db1' pgmesh_as app switchover --to db1 --warm 0
+heal db1
+must 'it streams again' await 60 settled 2
+expect 'writes went on meanwhile, too' outage_below 5000 "$since"
 prove

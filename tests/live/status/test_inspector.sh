@@ -120,6 +120,10 @@ plug db2
 refused() { tells '.considered | any(.outcome == "refused" and (.text | test("wit1 (did not answer|says alive)")))' db2 why-not; }
 check 'why-not tells who answered what' 20 refused
 must 'the cluster is whole again' await 60 whole 2
+# A connection that the cut has broken counts as streaming for some seconds.
+written=$(sql db1 "SELECT pg_logical_emit_message(true, 'test', '')")
+has_confirmed() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_replication WHERE flush_lsn >= '$written'")" = 2 ]; }
+must 'both standbys confirm new WAL' await 30 has_confirmed
 
 # ---- orders
 must 'pause' pgmesh_as app pause --reason 'network works'
