@@ -414,10 +414,13 @@ static bool judge_preflight(struct hand *h, const PGresult *r, bool is_primary)
     bool is_crowded = pg_conn_number(r, 0, "clients") * 10 >= pg_conn_number(r, 0, "c") * 9;
     bool is_news = note_finding(h, PREFLIGHT_RECOVERY_TARGET, pg_conn_bool(r, 0, "target"));
     is_news |= note_finding(h, PREFLIGHT_DELAYED, pg_conn_bool(r, 0, "delayed"));
-    is_news |= note_finding(h, PREFLIGHT_RESTORE_SLOW, pg_conn_bool(r, 0, "slow"));
     is_news |= note_finding(h, PREFLIGHT_NO_REWIND, pg_conn_bool(r, 0, "no_rewind"));
     is_news |= note_finding(h, PREFLIGHT_SLOT_WAL, pg_conn_text(r, 0, "slot")[0] != '\0');
     is_news |= note_finding(h, PREFLIGHT_RESTART, pg_conn_text(r, 0, "restart_for")[0] != '\0');
+
+    /* A seal empties restore_command, which says nothing about the operator's setting. */
+    if (pg_conn_bool(r, 0, "slow") || !pg_conn_bool(r, 0, "detached"))
+        is_news |= note_finding(h, PREFLIGHT_RESTORE_SLOW, pg_conn_bool(r, 0, "slow"));
 
     is_news |= note_finding(h, PREFLIGHT_SLOW_DISK, is_primary && h->sample.flush_us > SLOW_FLUSH_US);
     is_news |= note_finding(h, PREFLIGHT_SLOT_XMIN, is_primary && atomic_load(&h->slots_hold_vacuum) != 0);

@@ -87,6 +87,7 @@ static const char PREPARE_SQL[] =
     " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
     " current_setting('recovery_min_apply_delay') <> '0' AS delayed,"
     " current_setting('recovery_end_command') <> '' OR current_setting('restore_command') <> '' AS slow,"
+    " pg_is_in_recovery() AND current_setting('primary_conninfo') = '' AS detached,"
     " current_setting('wal_log_hints') = 'off' AND current_setting('data_checksums') = 'off' AS no_rewind,"
     " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
     " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"
