@@ -62,7 +62,7 @@ expect 'nor are its data copied anew' ordered db1 /reinitialize '{}' 409
 expect 'a primary is no target' ordered db1 /switchover '{"candidate": "db1"}' 409
 expect 'another leader was meant' ordered db1 /switchover '{"leader": "db2"}' 409
 sql db1 'CREATE UNLOGGED TABLE staging ()'
-must 'an unlogged table is found' await 70 eval '[[ $(field db1 ".members[0].preflight") == *unlogged* ]]'
+must 'an unlogged table is found' await 70 eval 'get db1 /status >/dev/null && grep -q unlogged "$work/log/answer"'
 must 'a switchover is done' ordered db1 /switchover '{"leader": "db1", "reason": "test"}' 200
 expect 'and said so' jq -e '.done and .command == "switch over to db2"' "$work/log/answer"
 expect 'with a word about that table' grep -q unlogged "$work/log/answer"
