@@ -12,7 +12,8 @@ say() { printf '# %s\n' "$*"; }
 at_that_time() {
     local name
     for name in "${MEMBERS[@]}"; do
-        timeout 5 "$LIVE_BIN/pgmesh" status --control "$work/mesh/$name/state/control.sock" 2>/dev/null | grep . | cut -c1-200 | sed -n "1,2s/^/# $name says: /p" | grep . && break
+        { timeout 5 "$LIVE_BIN/pgmesh" status --control "$work/mesh/$name/state/control.sock" 2>/dev/null || :; } |
+            grep . | cut -c1-200 | sed -n "1,2s/^/# $name says: /p" | grep . && break
     done
     for name in "${MEMBERS[@]}"; do
         [ ! -s "$work/log/$name.log" ] || printf '# %s\n' "$(tail -n 1 "$work/log/$name.log" | cut -c1-200)"
