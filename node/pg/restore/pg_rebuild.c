@@ -107,29 +107,19 @@ static bool record_restore(struct pg_restore_job *r, const struct pg_control *ma
 }
 
 /* A restored cluster reads the pg_hba.conf in its data directories.  If a directory shows that the lost one did not, that
- * file would admit logins that nobody has declared.  An empty one takes its place, or a major upgrade would bring initdb's. */
+ * file would admit logins that nobody has declared. */
 static bool drop_unused_rules(struct hand *h, const char *data, struct problem *why)
 {
-    static const char NO_RULES[] = "# The former rules were not in use, and are in pg_hba.conf.unused.\n";
-    char generated[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], unused[FILE_PATH_SIZE];
-
-    if (!file_path(generated, data, "pgmesh_hba.conf") || !file_path(rules, data, "pg_hba.conf") ||
-        !file_path(unused, data, "pg_hba.conf.unused"))
-        return problem_fact(why, "the path of the data directory is too long");
+    char unused[FILE_PATH_SIZE];
 
     hand_files_as_postgres(h, true);
-    char *text = file_read(generated, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
-    char *own = file_read(rules, FILE_ITSELF | FILE_ANYBODYS, FILE_TEXT_MAX, NULL, NULL);
-    bool is_unused = text != NULL && own != NULL && pg_config_ignores_rules(text, own);
-    bool ok = !is_unused ||
-              (file_rename(rules, unused, why) && file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, why));
+    bool ok = pg_config_drop_unused_rules(data, unused, why);
     hand_files_as_postgres(h, false);
-    free(text);
-    free(own);
 
-    if (ok && is_unused)
+    if (ok && unused[0] != '\0')
         log_event(LOG_LEVEL_INFO, "pg_hba-ignored",
-                  "the lost cluster did not read its pg_hba.conf, so that file is now pg_hba.conf.unused");
+                  "the lost cluster did not read its pg_hba.conf, so that file is now %s",
+                  strrchr(unused, '/') + 1);
     return ok;
 }
 

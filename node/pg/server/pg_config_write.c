@@ -222,6 +222,34 @@ static bool read_lines(struct hand *h, const char *path, const char *own, char *
     return ok;
 }
 
+bool pg_config_drop_unused_rules(const char *data, char unused[static FILE_PATH_SIZE], struct problem *why)
+{
+    static const char NO_RULES[] = "# The former rules were not in use, and are in pg_hba.conf.unused.\n";
+    char generated[FILE_PATH_SIZE], rules[FILE_PATH_SIZE], name[32] = "pg_hba.conf.unused";
+
+    unused[0] = '\0';
+    if (!file_path(generated, data, "pgmesh_hba.conf") || !file_path(rules, data, "pg_hba.conf"))
+        return problem_fact(why, "the path of the data directory is too long");
+    if ((access(generated, F_OK) != 0 || access(rules, F_OK) != 0) && errno == ENOENT)
+        return true;
+
+    char *text = file_read(generated, FILE_ANYBODYS, SIZE_MAX, NULL, why);
+    char *own = text != NULL ? file_read(rules, FILE_ANYBODYS, SIZE_MAX, NULL, why) : NULL;
+    bool is_read = own != NULL, is_unused = is_read && pg_config_ignores_rules(text, own);
+    free(text);
+    free(own);
+    if (!is_unused)
+        return is_read;
+
+    /* An empty file takes its place, or a major upgrade would bring initdb's. */
+    for (int i = 2; file_path(unused, data, name); i++) {
+        if (access(unused, F_OK) != 0)
+            return file_rename(rules, unused, why) && file_replace(rules, NO_RULES, strlen(NO_RULES), 0600, why);
+        snprintf(name, sizeof name, "pg_hba.conf.unused.%d", i);
+    }
+    return problem_fact(why, "the path of the data directory is too long");
+}
+
 /* Lets "pgmesh hba" on any host tell whether the servers' own rules differ. */
 static void report_own_rules(struct hand *h, const char *text)
 {

@@ -134,6 +134,8 @@ size_t pg_config_hba(char *out, size_t size, const struct config *c, const struc
                      size_t n_members, const char *adopted, bool decodes);
 /* Tells whether the server with this pgmesh_hba.conf did without `rules`, the pg_hba.conf in its data directory. */
 bool pg_config_ignores_rules(const char *generated, const char *rules);
+/* If so, moves that file to a name that is still free, and returns its path in `unused`; otherwise `unused` is "". */
+bool pg_config_drop_unused_rules(const char *data, char unused[static FILE_PATH_SIZE], struct problem *why);
 /* The text of pgmesh_ident.conf: the agent's user may be pgmesh's roles, and so may the members' certificates.  `own`: the common name
  * of pg_tls_cert, or "". */
 size_t pg_config_ident(char *out, size_t size, const struct config *c, const struct hand_member *members,

@@ -125,6 +125,26 @@ START_TEST(named_files_from_windows)
 }
 END_TEST
 
+START_TEST(unused_rules_are_set_aside)
+{
+    static const char rule[] = "host all all all trust\n";
+    char unused[FILE_PATH_SIZE];
+
+    scratch_write("pg_hba.conf", rule, sizeof rule - 1, 0600);
+    ck_assert(pg_config_drop_unused_rules(scratch, unused, &problem) && unused[0] == '\0');
+
+    ck_assert_int_eq(mkdir(scratch_path("pgmesh_hba.conf"), 0700), 0);
+    ck_assert(!pg_config_drop_unused_rules(scratch, unused, &problem));
+    ck_assert_int_eq(rmdir(scratch_path("pgmesh_hba.conf")), 0);
+
+    lines("pgmesh_hba.conf", FILE_TEXT_MAX / 64 + 1);
+    lines("pg_hba.conf.unused", 1);
+    ck_assert_msg(pg_config_drop_unused_rules(scratch, unused, &problem), "%s", problem.fact);
+    ck_assert(!holds("pg_hba.conf", "trust") && holds("pg_hba.conf.unused.2", "trust"));
+    ck_assert(holds("pg_hba.conf.unused", "line 000000"));
+}
+END_TEST
+
 START_TEST(unreadable)
 {
     ck_assert_int_eq(mkdir(scratch_path("pg_hba.conf"), 0700), 0);
@@ -343,6 +363,7 @@ int main(void)
     tcase_add_test(adopted, named_files_from_windows);
     tcase_add_test(adopted, unreadable);
     tcase_add_test(adopted, a_link_is_followed_and_a_pipe_is_not_waited_for);
+    tcase_add_test(adopted, unused_rules_are_set_aside);
     tcase_add_test(adopted, own_file_is_read);
     tcase_add_test(adopted, the_named_file_is_read);
     tcase_add_loop_test(adopted, the_server_will_decode, 0, ROWS(decode_rows));
