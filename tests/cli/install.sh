@@ -49,28 +49,36 @@ if [ "$(id -u)" = 0 ]; then
     if id postgres >/dev/null 2>&1; then
         mkdir -p shared managed/etc
         rm -rf copied && cp -a orders/db2 copied
-        echo 'host all all 10.0.0.0/8 reject' | tee shared/rules.conf >copied/pg_hba.conf
-        echo 'staff anna app' >copied/pg_ident.conf
-        echo 'staff bert app' >shared/names.conf
-        touch copied/postgresql.conf copied/server.{crt,key} shared/host.crt
+        printf 'host all all 10.0.0.0/8 reject' >shared/rules.conf
+        mkdir shared/debian && echo 'staff bert app' >shared/debian/names.conf
+        touch shared/host.crt
         echo own >shared/host.key
         chown postgres: shared/host.key && chmod 640 shared/host.key
-        printf '# %s is a copy of %s\n' pg_hba.conf "$PWD/shared/rules.conf" pg_ident.conf "$PWD/shared/names.conf" \
-            postgresql.conf "$PWD/shared/missing.conf" server.crt "$PWD/shared/host.crt" server.key "$PWD/shared/host.key" >>copied/node.conf
-        printf '%s\n' 'pg_hba_file = pg_hba.conf' 'pg_ident_file = pg_ident.conf' 'pg_conf_file = postgresql.conf' 'pg.ssl = off' \
-            'pg.ssl_cert_file = server.crt' 'pg.ssl_key_file = server.key' >>copied/node.conf
+        echo 'pg.ssl = off' >>copied/node.conf
+        while read -r file option path; do
+            echo '# copied' >"copied/$file"
+            echo "$file $option $PWD/shared/$path" >>copied/copies
+            echo "$option = $PWD/shared/$path" >>copied/node.conf
+        done <<'COPIES'
+pg_hba.conf pg_hba_file rules.conf
+pg_ident.conf pg_ident_file debian/names.conf
+postgresql.conf pg_conf_file missing.conf
+server.crt pg.ssl_cert_file host.crt
+server.key pg.ssl_key_file host.key
+COPIES
         (mkdir -p careless/etc && cd careless && member add ../copied) >/dev/null 2>&1
-        [ ! -d careless/etc/db2 ] || verdict 'a key that PostgreSQL would refuse does not replace the copy' [ -e careless/etc/db2/server.key ]
+        [ ! -d careless/etc/db2 ] || verdict 'a key that PostgreSQL would refuse does not replace the copied pair' \
+            [ "$(grep -cE '^pg.ssl_(cert|key)_file = server' careless/etc/db2/node.conf)" = 2 ]
         chmod 600 shared/host.key
-        text=$(cd managed && member add ../copied 2>&1)
+        text=$(cd managed && PG_CLUSTER_CONF_ROOT=${PWD%/*}/shared/debian member add ../copied 2>&1)
         if [ -d managed/etc/db2 ]; then
             names() { grep -qxF "$1" managed/etc/db2/node.conf; }
-            verdict "the host's identical file replaces the copy" names "pg_hba_file = '$PWD/shared/rules.conf'"
-            verdict 'which is removed' [ ! -e managed/etc/db2/pg_hba.conf ]
-            verdict 'a file that differs does not' names 'pg_ident_file = pg_ident.conf'
-            verdict 'nor does a missing one' names 'pg_conf_file = postgresql.conf'
+            verdict "the host's file is used, whatever it contains" names "pg_hba_file = $PWD/shared/rules.conf"
+            verdict 'and its copy is removed' [ ! -e managed/etc/db2/pg_hba.conf ]
+            verdict "a default of Debian's package is not used" names 'pg_ident_file = pg_ident.conf'
+            verdict 'a missing file may still arrive' names "pg_conf_file = $PWD/shared/missing.conf"
             verdict 'and both are reported' [ "$(grep -c '^Warning: db2 reads the copy' <<<"$text")" = 2 ]
-            verdict "the host's own certificate and key are used" names "pg.ssl_key_file = '$PWD/shared/host.key'"
+            verdict "the host's own certificate and key are used" names "pg.ssl_key_file = $PWD/shared/host.key"
         fi
     fi
     [ ! -e etc/pgmesh.conf ] ||

@@ -56,7 +56,7 @@ printf '%s\n' 'pg_tls = verify-full' "pg_tls_ca = $PWD/etc/company.crt" 'pg_tls_
     "pg.ssl_cert_file = $PWD/etc/tls/own.crt" "pg.ssl_key_file = $PWD/etc/tls/own.key" >>etc/tls/node.conf
 run "${add[@]/%etc\/db1/etc/tls}" "db20,database,fra,$net.40:7400" --out db20
 verdict 'the authorities go along' cmp etc/company.crt db20/pg_tls_ca.crt
-verdict 'and are named' has 'pg_tls_ca = pg_tls_ca.crt' db20
+verdict 'and are named' has "pg_tls_ca = $PWD/etc/company.crt" db20
 verdict 'so are the names in certificates' has 'pg_tls_names = %m.example.org' db20
 verdict "another host's certificate is not named" not grep -qE '^pg[.]ssl_(cert|key)_file' db20/node.conf
 verdict 'and it and its key stay there' test ! -e db20/server.crt -a ! -e db20/server.key
@@ -81,13 +81,33 @@ echo "include 'postgresql.conf'" >managed-data/pgmesh.conf
 add_managed 50
 verdict 'a certificate in postgresql.conf keeps its path, which all servers may share' eval '! grep -q "^pg.ssl_cert_file" db50/node.conf'
 for file in rules.conf names.conf tuning.conf clients.crt revoked.pem; do
-    verdict "a copy of the shared $file is announced" grep -q "db50 gets a copy of .*/shared/$file" <<<"$err"
+    verdict "the shared $file keeps its path" grep -q "^[a-z_.]* = $PWD/shared/$file$" db50/node.conf
+    verdict 'and its copy is announced' grep -q "db50 will read a copy of .*/shared/$file" <<<"$err"
 done
+reads() { [ "$("$witness" --config db50/node.conf --show pg_conf_file)" = "$1" ]; }
+verdict 'a host that has the file reads it' reads "$PWD/shared/tuning.conf"
+mv shared elsewhere
+verdict 'a host that lacks it reads the copy' reads db50/postgresql.conf
+run "${add[@]/%etc\/db1/db50}" "db53,database,fra,$net.53:7400" --out db53
+verdict 'such a host passes on the path' has "pg_hba_file = $PWD/shared/rules.conf" db53
+verdict 'and the copies' cmp elsewhere/revoked.pem db53/crl.pem
+sed -i 's/tuning.conf/mistyped.conf/' db50/node.conf
+verdict 'a copy stands in for no other path' reads "$PWD/shared/mistyped.conf"
+mv elsewhere shared
+echo 'bootstrap = adopt' >>etc/managed/node.conf
+echo '# no rules' >managed-data/pg_hba.conf
+: >shared/rules.conf
+add_managed 54
+verdict 'an empty file keeps its path too' has "pg_hba_file = $PWD/shared/rules.conf" db54
+echo 'host all former 10.0.0.0/8 md5' >managed-data/pg_hba.conf
+add_managed 55
+verdict "a copy with the data directory's rules cannot give way to the file" has 'pg_hba_file = pg_hba.conf' db55
+verdict 'which is told' grep -q "db55 will not read .*/shared/rules.conf" <<<"$err"
 rm managed-data/*
 printf '%s\n' "pg.ssl_cert_file = $PWD/shared/db1.crt" "pg.ssl_key_file = $PWD/shared/db1.key" >>etc/managed/node.conf
 add_managed 51
 verdict 'one in node.conf is copied, so that a host without its own still starts' cmp shared/db1.key db51/server.key
-verdict 'the installer looks for its own under the new name' has "# server.key is a copy of $PWD/shared/db51.key" db51
+verdict 'its own is expected under the new name' has "pg.ssl_key_file = $PWD/shared/db51.key" db51
 verdict 'and the path is printed' grep -q /shared/db51.crt <<<"$err"
 sed -i 's,shared/db1,shared/host,' etc/managed/node.conf
 add_managed 52

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "mesh/io/config/config.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
@@ -23,7 +24,8 @@ const struct beside_row beside_rows[BESIDE_COUNT] = {[BESIDE_HBA] = {"pg_hba.con
                                                      [BESIDE_DH] = {"dh.pem", "pg.ssl_dh_params_file"},
                                                      [BESIDE_TLS_CA] = {"pg_tls_ca.crt", "pg_tls_ca"},
                                                      [BESIDE_ENVIRONMENT] = {"environment", NULL},
-                                                     [BESIDE_WRITABLE] = {"writable", NULL}};
+                                                     [BESIDE_WRITABLE] = {"writable", NULL},
+                                                     [BESIDE_COPIES] = {CONFIG_COPIES, NULL}};
 
 enum beside_kind extra_files_find(const char *option)
 {

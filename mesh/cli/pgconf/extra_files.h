@@ -1,7 +1,7 @@
 /* extra_files.h: the files that a database's folder may have beside node.conf: who may connect, certificates, what the service of PostgreSQL needs.
  *
  * `init` takes them from the PostgreSQL that is adopted, --like from another database's folder.  Each has one name in all folders,
- * and is named by an option of node.conf unless pgmesh-member alone reads it. */
+ * and is named by an option of node.conf unless it is found by that name. */
 #ifndef PGMESH_MESH_CLI_PGCONF_EXTRA_FILES_H
 #define PGMESH_MESH_CLI_PGCONF_EXTRA_FILES_H
 
@@ -19,6 +19,7 @@ enum beside_kind {
     BESIDE_TLS_CA,
     BESIDE_ENVIRONMENT, /* of PostgreSQL and its commands: NAME=VALUE, as systemd reads it */
     BESIDE_WRITABLE,    /* folders that PostgreSQL writes into, one a line */
+    BESIDE_COPIES,      /* which of these stand in for a file of the host; see config_find_file() */
     BESIDE_COUNT
 };
 /* `option` is NULL where none names the file. */
@@ -30,7 +31,7 @@ struct beside {
     struct {
         char *bytes; /* NULL: there is none */
         size_t n;
-        char original[FILE_PATH_SIZE]; /* its path, if it was copied from outside a member's directory */
+        char original[FILE_PATH_SIZE]; /* the path in node.conf, if this copy only stands in for it */
     } files[BESIDE_COUNT];
 };
 

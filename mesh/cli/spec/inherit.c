@@ -10,6 +10,7 @@
 
 #include "mesh/cli/pgconf/hba.h"
 #include "mesh/cli/common/output.h"
+#include "mesh/io/config/hba_rule.h"
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/text.h"
 
@@ -20,7 +21,7 @@ bool inherit_open(struct like *l, const char *folder, struct problem *err)
     const char *path = text("%s/node.conf", folder);
     l->folder = folder;
     l->has_settings = access(path, F_OK) == 0;
-    return !l->has_settings || config_load(path, &l->settings, err);
+    return !l->has_settings || config_load_as_written(path, &l->settings, err);
 }
 
 /* pg=HOST:PORT tells the port, too. */
@@ -95,31 +96,40 @@ static bool take_own_path(struct plan *p, const struct config *c, const char *op
     return !is_outside(c, path) || put_setting(p, option, rename_path(p, c, path), err);
 }
 
-/* Names the copy in node.conf.  Whoever maintains an original outside the member's directory does not know of that copy, so
- * its path is kept for the new host. */
-static bool name_copy(struct plan *p, const struct config *c, enum beside_kind kind, const char *original,
+/* Whoever maintains a file outside the member's directory does not know of a copy.  So node.conf names that file, and the
+ * copy only stands in for it on a host that lacks it. */
+static bool name_file(struct plan *p, const struct config *c, enum beside_kind kind, const char *path,
                       struct problem *err)
 {
-    bool is_per_host = kind == BESIDE_CERT || kind == BESIDE_KEY;
+    const struct beside_row *row = &beside_rows[kind];
+    const char *earlier = p->beside.files[BESIDE_COPIES].bytes;
+    char *original = p->beside.files[kind].original, *list;
 
-    if (is_outside(c, original))
-        snprintf(p->beside.files[kind].original, FILE_PATH_SIZE, "%s",
-                 is_per_host ? rename_path(p, c, original) : original);
-    return put_setting(p, beside_rows[kind].option, beside_rows[kind].file, err);
+    if (!is_outside(c, path))
+        return put_setting(p, row->option, row->file, err);
+
+    snprintf(original, FILE_PATH_SIZE, "%s",
+             kind == BESIDE_CERT || kind == BESIDE_KEY ? rename_path(p, c, path) : path);
+    if (asprintf(&list, "%s%s %s %s\n", earlier != NULL ? earlier : "", row->file, row->option, original) < 0)
+        return problem_fact(err, "out of memory");
+    extra_files_set(&p->beside, BESIDE_COPIES, list, strlen(list));
+    return put_setting(p, row->option, original, err);
 }
 
 /* A certificate or key beside node.conf, or elsewhere on this host, goes with the new member; one in the data directory with the data. */
 static bool take_parameter(struct plan *p, const struct config *c, const struct config_parameter *set,
                            struct problem *err)
 {
-    char path[FILE_PATH_SIZE];
+    char path[FILE_PATH_SIZE], copy[FILE_PATH_SIZE];
     const char *option = text("pg.%s", set->name), *value = set->value;
     enum beside_kind kind = extra_files_find(option);
     if (is_of_one_host(c, kind))
         return take_own_path(p, c, option, value, err);
+
+    const char *source = file_path(path, c->folder, value) ? config_find_file(c, path, copy) : "";
     if (kind != BESIDE_COUNT && value[0] != '\0' && !extra_files_is_everywhere(value) &&
-        !is_said(p, option) && file_path(path, c->folder, value) && access(path, F_OK) == 0)
-        return extra_files_read(&p->beside, kind, path, err) && name_copy(p, c, kind, value, err);
+        !is_said(p, option) && access(source, F_OK) == 0)
+        return extra_files_read(&p->beside, kind, source, err) && name_file(p, c, kind, value, err);
     return put_setting(p, option, value, err);
 }
 
@@ -128,39 +138,37 @@ static bool take_parameter(struct plan *p, const struct config *c, const struct 
 static bool take_lines(struct plan *p, const struct config *c, enum beside_kind kind, const char *path,
                        bool of_data, struct problem *err)
 {
-    char own[FILE_PATH_SIZE], *lines = NULL;
-    size_t n = 0, size;
-    const char *const paths[] = {path,
-                                 of_data && file_path(own, c->data_dir, beside_rows[kind].file) ? own : ""};
-    if (is_said(p, beside_rows[kind].option) || (path[0] != '\0' && access(path, R_OK) != 0))
+    char own[FILE_PATH_SIZE], copy[FILE_PATH_SIZE], *lines = NULL;
+    const char *source = config_find_file(c, path, copy);
+    size_t n;
+    uint32_t n_data_rules;
+
+    if (is_said(p, beside_rows[kind].option) || (path[0] != '\0' && access(source, R_OK) != 0))
         return true;
 
-    FILE *out = open_memstream(&lines, &size);
-    bool good = out != NULL || problem_fact(err, "out of memory");
-    for (int i = 0; good && i < 2; i++) {
-        char *some = paths[i][0] != '\0' && access(paths[i], R_OK) == 0 ? hba_read(paths[i], &n, err) : NULL;
-        good = some != NULL || paths[i][0] == '\0' || access(paths[i], R_OK) != 0;
-        fputs(some != NULL ? some : "", out);
-        free(some);
-    }
-    if (out != NULL)
-        fclose(out);
+    of_data = of_data && file_path(own, c->data_dir, beside_rows[kind].file) && access(own, R_OK) == 0;
+    char *named = path[0] != '\0' ? hba_read(source, &n, err) : strdup("");
+    char *data = of_data ? hba_read(own, &n, err) : strdup("");
+    bool is_read = named != NULL && data != NULL;
+    int size = is_read ? asprintf(&lines, "%s%s", named, data) : -1;
+    hba_rules_digest(data != NULL ? data : "", &n_data_rules);
+    free(named);
+    free(data);
+    if (size < 0)
+        return is_read && problem_fact(err, "out of memory");
 
-    if (!good || size == 0) {
-        free(lines);
-        return good;
-    }
-    extra_files_set(&p->beside, kind, lines, size);
-    return name_copy(p, c, kind, path, err);
+    /* The host's file cannot take the place of a copy that has the data directory's rules too. */
+    extra_files_set(&p->beside, kind, lines, (size_t)size);
+    return (size == 0 && path[0] == '\0') || name_file(p, c, kind, n_data_rules > 0 ? "" : path, err);
 }
 
 /* Those that no option names. */
 static bool take_plain(struct plan *p, const struct config *c, struct problem *err)
 {
     char path[FILE_PATH_SIZE];
-    for (int kind = 0; kind < BESIDE_COUNT; kind++)
-        if (beside_rows[kind].option == NULL && file_path(path, c->folder, beside_rows[kind].file) &&
-            access(path, F_OK) == 0 && !extra_files_read(&p->beside, (enum beside_kind)kind, path, err))
+    for (int kind = BESIDE_ENVIRONMENT; kind <= BESIDE_WRITABLE; kind++)
+        if (file_path(path, c->folder, beside_rows[kind].file) && access(path, F_OK) == 0 &&
+            !extra_files_read(&p->beside, (enum beside_kind)kind, path, err))
             return false;
     return true;
 }
@@ -169,11 +177,12 @@ static bool take_plain(struct plan *p, const struct config *c, struct problem *e
 static bool take_file(struct plan *p, const struct config *c, enum beside_kind kind, const char *value,
                       struct problem *err)
 {
-    const char *option = beside_rows[kind].option;
+    char copy[FILE_PATH_SIZE];
+    const char *option = beside_rows[kind].option, *source = config_find_file(c, value, copy);
     if (value[0] == '\0' || is_said(p, option))
         return true;
-    if (access(value, R_OK) == 0)
-        return extra_files_read(&p->beside, kind, value, err) && name_copy(p, c, kind, value, err);
+    if (access(source, R_OK) == 0)
+        return extra_files_read(&p->beside, kind, source, err) && name_file(p, c, kind, value, err);
     return put_setting(p, option, value, err);
 }
 
@@ -236,16 +245,19 @@ static bool take_failover_settings(struct plan *p, const struct config *c, const
 /* Either difference could admit a client that the other servers refuse. */
 static void report_access(struct output *out, const struct config *c, const struct plan *p)
 {
-    const char *name = p->members[0].name;
+    const char *name = p->members[0].name, *shared = config_find_other_rules(c);
+    bool is_private =
+        plan_has_beside(p, &p->members[0], BESIDE_HBA) && p->beside.files[BESIDE_HBA].original[0] == '\0';
 
     if (c->pg_listen[0] != '\0' && strcmp(c->pg_listen, "*") != 0 && !is_said(p, "pg_listen"))
         output_notice(out,
                       text("PostgreSQL on %s will listen on all addresses, unlike on %s", name, c->member),
                       "To restrict that, set pg_listen in its node.conf before you start it.");
-    if (config_reads_data_rules(c) && plan_has_beside(p, &p->members[0], BESIDE_HBA))
-        output_notice(
-            out, text("%s will not read the pg_hba.conf in its data directory, unlike %s", name, c->member),
-            "It gets a copy of those rules beside its node.conf. Make later changes there.");
+    if (config_reads_data_rules(c) && is_private)
+        output_notice(out,
+                      text("%s will not read the pg_hba.conf in its data directory%s, unlike %s", name,
+                           is_outside(c, shared) ? text(" or \"%s\"", shared) : "", c->member),
+                      "It gets a copy of those rules beside its node.conf. Make later changes there.");
 }
 
 static void report_copies(struct output *out, const struct config *c, const struct plan *p)
@@ -264,11 +276,9 @@ static void report_copies(struct output *out, const struct config *c, const stru
         const char *original = p->beside.files[kind].original;
         if (kind == BESIDE_CERT || kind == BESIDE_KEY || original[0] == '\0')
             continue;
-        output_notice(
-            out, text("%s gets a copy of \"%s\", which will not follow later changes", m->name, original),
-            text("To use the original path, put that file on the new host before you install the member, "
-                 "or set %s in its node.conf.",
-                 beside_rows[kind].option));
+        output_notice(out,
+                      text("%s will read a copy of \"%s\" while its host lacks that file", m->name, original),
+                      "The copy does not follow later changes, so put that file on the new host.");
     }
 }
 

@@ -120,9 +120,6 @@ static void node_conf_print(FILE *out, const struct plan *p, const struct plan_m
         fprintf(out, FOREIGN_DATA_COMMENT "%llu\n", (unsigned long long)p->adopted_id);
     if (p->adopted_options[0] != '\0' && m->role == ROLE_DATABASE)
         fprintf(out, "# Copied from the adopted server:%s\n", p->adopted_options);
-    for (int kind = 0; kind < BESIDE_COUNT; kind++) /* pgmesh-member reads these lines. */
-        if (m->role == ROLE_DATABASE && p->beside.files[kind].original[0] != '\0')
-            fprintf(out, "# %s is a copy of %s\n", beside_rows[kind].file, p->beside.files[kind].original);
     config_print_sample(out, set, n);
 }
 

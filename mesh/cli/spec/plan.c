@@ -68,7 +68,8 @@ bool plan_has_beside(const struct plan *p, const struct plan_member *m, enum bes
 {
     const char *option = beside_rows[kind].option, *named = option ? plan_value(p, m, option) : NULL;
     return m->role == ROLE_DATABASE && p->beside.files[kind].bytes != NULL &&
-           (option == NULL || (named != NULL && strcmp(named, beside_rows[kind].file) == 0));
+           (option == NULL || p->beside.files[kind].original[0] != '\0' ||
+            (named != NULL && strcmp(named, beside_rows[kind].file) == 0));
 }
 
 /* ---- reading one member --------------------------------------------------------------------------------------- */

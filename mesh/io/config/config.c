@@ -10,8 +10,10 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* Where in which file we are, for messages. */
 struct place {
@@ -429,7 +431,38 @@ bool config_parse(const char *text, size_t n, const char *path, struct config *c
     return check_together(c, err);
 }
 
-static bool load(const char *path, int rules, struct config *c, struct problem *err)
+const char *config_find_file(const struct config *c, const char *path, char copy[static FILE_PATH_SIZE])
+{
+    char name[32], original[FILE_PATH_SIZE];
+    size_t n = 0;
+    bool is_copied = false;
+
+    char *list = path[0] == '/' ? file_read_in(c->folder, CONFIG_COPIES, FILE_TEXT, FILE_TEXT_MAX, &n) : NULL;
+    struct text_lines lines = {.next = list, .end = list != NULL ? list + n : NULL};
+    while (!is_copied && text_lines_next(&lines))
+        is_copied = sscanf(lines.line, "%31s %*s %511[^\n]", name, original) == 2 && strcmp(original, path) == 0 &&
+                    file_path(copy, c->folder, name) && access(copy, F_OK) == 0;
+    free(list);
+
+    /* A file that exists but cannot be read is an error, because the copy may have rules that were removed from it. */
+    return is_copied && access(path, F_OK) != 0 && errno == ENOENT ? copy : path;
+}
+
+/* Rules and name maps are looked up whenever they are read instead, so that a reload of PostgreSQL alone finds them. */
+static void use_copies(struct config *c)
+{
+    char copy[FILE_PATH_SIZE];
+
+    if (config_find_file(c, c->pg_conf_file, copy) == copy)
+        strcpy(c->pg_conf_file, copy);
+    if (config_find_file(c, c->pg_tls_ca, copy) == copy)
+        strcpy(c->pg_tls_ca, copy);
+    for (struct config_parameter *p = c->parameters; p < c->parameters + c->n_parameters; p++)
+        if (config_find_file(c, p->value, copy) == copy)
+            strcpy(p->value, strrchr(copy, '/') + 1);
+}
+
+static bool load(const char *path, int rules, bool as_written, struct config *c, struct problem *err)
 {
     size_t n;
     char *text = file_read(path, FILE_TEXT | rules, FILE_TEXT_MAX, &n, err);
@@ -437,12 +470,19 @@ static bool load(const char *path, int rules, struct config *c, struct problem *
         return false;
     bool good = config_parse(text, n, path, c, err);
     free(text);
+    if (good && !as_written)
+        use_copies(c);
     return good;
 }
 
 bool config_load(const char *path, struct config *c, struct problem *err)
 {
-    return load(path, FILE_ITSELF, c, err);
+    return load(path, FILE_ITSELF, false, c, err);
+}
+
+bool config_load_as_written(const char *path, struct config *c, struct problem *err)
+{
+    return load(path, FILE_ITSELF, true, c, err);
 }
 
 bool config_print_option(const char *path, const char *name, struct problem *err)
@@ -454,7 +494,7 @@ bool config_print_option(const char *path, const char *name, struct problem *err
         problem_fact(err, "\"%s\" is not an option with a single value", name);
         return problem_hint(err, "\"--help\" lists the options.");
     }
-    if (!load(path, FILE_ANYBODYS, &c, err))
+    if (!load(path, FILE_ANYBODYS, false, &c, err))
         return false;
     puts(config_show(&c, o, value));
     return true;

@@ -187,6 +187,12 @@ const struct config_option *config_find_option(const char *name);
 void config_default(struct config *c);
 /* Reads and checks the file by itself; what needs the cluster file is checked by config_check_cluster(). */
 bool config_load(const char *path, struct config *c, struct problem *err);
+/* The same, but the options keep their paths where this host reads a copy. */
+bool config_load_as_written(const char *path, struct config *c, struct problem *err);
+/* Returns `path`, or while that file is missing, the copy that the member was added with.  The file CONFIG_COPIES beside
+ * node.conf lists the copies, in lines of the form "COPY OPTION ORIGINAL". */
+#define CONFIG_COPIES "copies"
+const char *config_find_file(const struct config *c, const char *path, char copy[static FILE_PATH_SIZE]);
 /* The same from memory; `path` names file and folder. */
 bool config_parse(const char *text, size_t n, const char *path, struct config *c, struct problem *err);
 

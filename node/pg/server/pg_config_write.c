@@ -205,6 +205,9 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
  * are none.  To be freed. */
 static bool read_lines(struct hand *h, const char *path, const char *own, char **lines, struct problem *err)
 {
+    char copy[FILE_PATH_SIZE];
+    path = config_find_file(h->config, path, copy);
+
     char *adopted = NULL, *more = path[0] ? file_read(path, FILE_TEXT | FILE_ANYBODYS, SIZE_MAX, NULL, err) : NULL;
     *lines = NULL;
     if (path[0] && !more)

@@ -39,8 +39,8 @@ expect 'an installed vote file has left its directory' test ! -e "$work/root/db2
 must 'the application makes its table' make_ledger db1
 must 'and writes' writer_start app --every-ms 20
 
-# Configuration management keeps a file of rules on every host.
-for name in db1 new2; do at "$name" sh -c "echo 'host all leaver 10.0.0.0/8 trust' >/etc/rules.conf"; done
+# Configuration management keeps a file of rules on every host, but has not reached the new one yet.
+at db1 sh -c "echo leaver >/etc/admins && printf 'host all @/etc/admins 10.0.0.0/8 trust' >/etc/rules.conf"
 at db1 sh -c "echo 'pg_hba_file = /etc/rules.conf' >>/etc/pgmesh/db1/node.conf"
 
 expect 'a running member is not replaced' refuses 'cannot replace db2: it is running' at db1 timeout 20 pgmesh member replace db2 "${keys[@]}"
@@ -72,8 +72,9 @@ expect 'with one db2, which votes and has its priority' shows '(.voters | sort) 
 expect 'writes flow' await 20 writes_flow
 admits_leaver() { [ "$(sql new2 "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{leaver}'")" = "$1" ]; } # number of rules
 expect 'the new db2 has the shared rule' admits_leaver 1
-at new2 sh -c ': >/etc/rules.conf && systemctl reload pgmesh-node@db2'
-expect 'until that is removed from the shared file' await 10 admits_leaver 0
+at new2 sh -c ': >/etc/rules.conf'
+sql new2 'SELECT pg_reload_conf()' >/dev/null
+expect 'until the shared file arrives without it' await 10 admits_leaver 0
 persons() { jq -en "input | $1" >/dev/null < <(at db1 pgmesh operator list --output json); } # jq condition
 expect 'the root key alone did that, and its temporary admins are revoked' persons \
     '[.persons[] | select(.revoked | not) | .name] == ["operator"] and (.persons | length) >= 4 and (.two_persons | not)'
