@@ -351,12 +351,19 @@ static bool is_led(const struct pg_pooler *p, const PGresult *r, int row, const 
     return d->all && !is_readers && strcmp(name, POOLER_LAST) != 0 && leads_to(r, row, primary);
 }
 
+/* Returns -1 if no row has that value. */
+static int find_row(const PGresult *r, const char *column, const char *value)
+{
+    for (int row = 0; row < PQntuples(r); row++)
+        if (strcmp(field(r, row, column), value) == 0)
+            return row;
+    return -1;
+}
+
 static const char *find_setting(const PGresult *config, const char *name)
 {
-    for (int row = 0; row < PQntuples(config); row++)
-        if (strcmp(field(config, row, "key"), name) == 0)
-            return field(config, row, "value");
-    return "";
+    int row = find_row(config, "key", name);
+    return row < 0 ? "" : field(config, row, "value");
 }
 
 bool pg_pooler_visit_settings(struct pg_pooler *p, const struct address *port,
@@ -457,10 +464,36 @@ static bool can_be_paused(const PGresult *r, int row)
     return strcmp(field(r, row, "paused"), "0") == 0 && strcmp(field(r, row, "pool_mode"), "session") != 0;
 }
 
+/* PgBouncer takes a database of * for unused if it looks while the only client is logging in, and hides it until the next
+ * login, or a command that names it.  ENABLE changes nothing else, because a disabled database would have refused that client. */
+static PGresult *show_used_databases(struct pg_pooler *p, struct problem *err)
+{
+    struct pooler_names hidden = {0};
+    PGresult *pools = show(p, "SHOW POOLS", err);
+    PGresult *databases = pools ? show(p, "SHOW DATABASES", err) : NULL;
+
+    for (int row = 0; databases && row < PQntuples(pools); row++) {
+        const char *name = field(pools, row, "database");
+        bool has_clients = atoi(field(pools, row, "cl_active")) > 0 || atoi(field(pools, row, "cl_waiting")) > 0;
+        if (has_clients && find_row(databases, "name", name) < 0)
+            pooler_names_add(&hidden, name);
+    }
+
+    if (hidden.n > 0) {
+        each(p, "ENABLE", &hidden, NULL, NULL);
+        PQclear(databases);
+        databases = show(p, "SHOW DATABASES", err);
+    }
+
+    PQclear(pools);
+    pooler_names_free(&hidden);
+    return databases;
+}
+
 static bool find_led(struct pg_pooler *p, const struct address *primary, bool open, struct pooler_names *to,
                      struct problem *err)
 {
-    PGresult *r = show(p, "SHOW DATABASES", err);
+    PGresult *r = show_used_databases(p, err);
     for (int row = 0; row < PQntuples(r); row++)
         if (is_led(p, r, row, primary) && (!open || can_be_paused(r, row)))
             pooler_names_add(to, field(r, row, "name"));
@@ -478,10 +511,8 @@ bool pg_pooler_find_open(struct pg_pooler *p, const struct address *primary, str
 static bool entry_follows(const PGresult *r, const char *entry, const char *file, struct problem *err)
 {
     char line[NI_MAXHOST + 128];
-    int row = 0;
-    while (row < PQntuples(r) && strcmp(field(r, row, "name"), entry) != 0)
-        row++;
-    if (row == PQntuples(r))
+    int row = find_row(r, "name", entry);
+    if (row < 0)
         return problem_detail(err, "PgBouncer has no database \"%s\".", entry);
     const char *host = field(r, row, "host"), *port = field(r, row, "port");
     snprintf(line, sizeof line, "\n%s = host=%s port=%s ", entry, host, port);

@@ -86,8 +86,8 @@ static void end_bouncer(void)
 /* A client of a database that only * knows: it waits for a server, and as long as it does PgBouncer shows that database. */
 static PGconn *connect_guest(const char *name)
 {
-    const char *const keys[] = {"host", "port", "user", "dbname", NULL};
-    const char *const values[] = {scratch, "6432", "guest", name, NULL};
+    const char *const keys[] = {"host", "port", "user", "password", "dbname", NULL};
+    const char *const values[] = {scratch, "6432", "guest", "x", name, NULL};
     PGconn *c = PQconnectStartParams(keys, values, 0);
     PostgresPollingStatusType next = PGRES_POLLING_WRITING;
     while (next == PGRES_POLLING_WRITING) /* until the name is sent */
@@ -100,7 +100,7 @@ static PGconn *connect_guest(const char *name)
 static const char *shown(const char *column)
 {
     static char out[128];
-    PGconn *c = PQconnectdb(config.route_pgbouncer);
+    PGconn *c = PQsetdbLogin(NULL, NULL, NULL, NULL, config.route_pgbouncer, NULL, "x");
     PGresult *r = PQexec(c, "SHOW DATABASES");
     out[0] = '\0';
     for (int row = 0; row < PQntuples(r); row++)
@@ -416,6 +416,36 @@ START_TEST(routes_that_avoid_the_local_port_are_reported)
 }
 END_TEST
 
+/* PgBouncer takes a database of * for unused if it looks while the only client is still logging in. */
+START_TEST(a_database_that_pgbouncer_hides_is_paused)
+{
+    struct route_pgbouncer_setup setup = {
+        .config = &config, .n_members = &n_members, .members = members, .told = told};
+    struct route_pgbouncer *p = open_route(&setup, "*", "auth_type = plain", NULL);
+    ck_assert(p != NULL);
+    write_password("x");
+    await_shown("name", "pgbouncer");
+
+    watched = "app";
+    PGconn *guest = connect_guest(watched);
+    struct pollfd request = {.fd = PQsocket(guest), .events = POLLIN},
+                  login = {.fd = servers[0], .events = POLLIN};
+    ck_assert_int_eq(poll(&request, 1, -1), 1);
+    await_shown("name", "");
+    PQconnectPoll(guest); /* This sends the password. */
+    ck_assert_int_eq(poll(&login, 1, -1), 1);
+
+    route_pgbouncer_route(p,
+                          &(struct routing){.term = 1, .primary = DB1, .successor = DB2, .hold_ms = 60000});
+    await_shown("paused", "1");
+
+    route_pgbouncer_close(&p);
+    PQfinish(guest);
+    end_bouncer();
+    scratch_close();
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("pooler_pause");
@@ -425,5 +455,6 @@ int main(void)
     tcase_add_test(tcase, a_password_can_be_mended);
     tcase_add_loop_test(tcase, before_a_local_port_it_is_paused_first, 0, ROWS(port_rows));
     tcase_add_test(tcase, routes_that_avoid_the_local_port_are_reported);
+    tcase_add_test(tcase, a_database_that_pgbouncer_hides_is_paused);
     return suite_run(suite);
 }
