@@ -198,10 +198,13 @@ bool pg_conn_is_disk_stalled(struct hand *h)
     return (s.phase == PG_PRIMARY || s.phase == PG_RECOVERY) && s.disk_test_ms > h->config->core.answer_timeout_ms;
 }
 
-/* For the worker only.  A standby's periodic upkeep can wait for the end of a stall, which an election cannot. */
+/* For the worker only.  Each attempt would leave a backend behind while a catalog is locked or a standby's disk is stalled.
+ * Periodic upkeep can wait for the end of that, which an election cannot. */
 static bool postpones_upkeep(struct hand *h)
 {
-    return h->goal.kind == GOAL_FOLLOW && h->reached && pg_conn_is_disk_stalled(h);
+    if (!h->reached || h->goal.kind == GOAL_SEAL)
+        return false;
+    return hand_has_finding(h, PREFLIGHT_CATALOG_LOCK) || (h->goal.kind == GOAL_FOLLOW && pg_conn_is_disk_stalled(h));
 }
 
 PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to)

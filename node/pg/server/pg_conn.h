@@ -50,8 +50,9 @@ enum pg_conn_trouble {
 /* Tells whether the server's disk needs longer than answer_timeout for a test flush.  The backend of a session that is
  * abandoned then cannot exit. */
 bool pg_conn_is_disk_stalled(struct hand *h);
-/* A connection in two halves: the server prepares it between the calls.  NULL when out of memory, or for a standby's upkeep
- * while its disk is stalled; the second takes that for a failure.  Only the worker begins one with our own server. */
+/* A connection in two halves: the server prepares it between the calls.  NULL when out of memory, or for upkeep that
+ * must wait for a catalog lock or a stalled disk; the second takes that for a failure.  Only the worker begins one with
+ * our own server. */
 PGconn *pg_conn_begin(struct hand *h, enum pg_conn_kind kind, const struct hand_member *to);
 /* NULL, with *trouble and a text, when there is none within the time; the one that was begun is gone then.  `worker`: a new
  * goal interrupts it.  `trouble` and `why` may be NULL. */

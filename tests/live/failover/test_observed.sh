@@ -65,6 +65,8 @@ must 'pg_class is locked' hold_lock postgres 'CLUSTER pg_class USING pg_class_oi
 survives_lock pg_class
 sql db1 'ALTER SYSTEM SET update_process_title = off'
 sql db1 'SELECT pg_reload_conf()' >/dev/null
+# The standby's agent needs a replication session each time it tries to create its slots again.
+sql db2 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active' >/dev/null
 must 'pg_authid is locked, and no process title shows a wait' hold_lock app 'LOCK TABLE pg_authid'
 survives_lock pg_authid
 sql db1 'ALTER SYSTEM RESET update_process_title'
