@@ -60,6 +60,7 @@ static bool commands_primary(enum pg_goal_kind k)
 static void take_goal(struct hand *h)
 {
     bool taken = false, fresh = false, again = false;
+    enum pg_goal_kind former = h->goal.kind;
     pthread_mutex_lock(&h->lock);
     atomic_store(&h->interrupt, false);
     if (h->stop) {
@@ -85,12 +86,14 @@ static void take_goal(struct hand *h)
         if (commands_primary(h->goal.kind)) /* decided anew */
             h->stillborn = 0;
         h->act.retry_at = instant_never();
-        bool led_to_it = h->goal.kind == GOAL_DOWN && h->sample.progress == PG_GOAL_FAILED;
+        /* The core may answer a failure so quickly that the step counts as interrupted. */
+        if (h->goal.kind == GOAL_DOWN && h->sample.progress == PG_GOAL_FAILED)
+            h->act.failed_goal = former;
         /* The next attempt may take longer than the pause before it, so the cause must remain visible meanwhile. */
         if (h->goal.kind != h->act.failed_goal && h->goal.kind != GOAL_DOWN && h->goal.kind != GOAL_KEEP)
             h->act.failed_goal = GOAL_NONE;
         /* else the cause is told until a server answers */
-        if (!led_to_it && h->act.failed_goal == GOAL_NONE && !h->start_failed && h->sample.phase != PG_BROKEN)
+        if (h->act.failed_goal == GOAL_NONE && !h->start_failed && h->sample.phase != PG_BROKEN)
             h->sample.detail[0] = '\0';
         h->sample.progress = PG_GOAL_RUNNING;
         if (h->goal.kind != GOAL_SEAL)

@@ -259,11 +259,13 @@ static void describe_foreign(struct hand *h, pid_t pid, bool is_spared)
     struct text t = {detail, sizeof h->sample.detail, 0};
 
     h->foreign.reported = pid;
-    if (pid == 0) {
-        if (strstr(detail, FOREIGN_TEXT))
-            detail[0] = '\0';
+    if (strstr(detail, FOREIGN_TEXT))
+        detail[0] = '\0';
+
+    /* A server that is to be adopted is expected, and must not hide why its adoption failed. */
+    if (pid == 0 || (detail[0] != '\0' && pg_process_adopts(h)))
         return;
-    }
+
     text_put(&t, "process %d, " FOREIGN_TEXT, (int)pid);
     if (text && text[0])
         text_put(&t, ", and %s", text);
