@@ -32,10 +32,12 @@ sql "$was" "SELECT pg_drop_replication_slot('barman')" >/dev/null
 expect 'a slot that was dropped is not told of' await 15 answers_without "$was" barman status
 
 # Pools that take every connection there is, those that are reserved for superusers too.
+# Refused clients try again, because other sessions come and go: the observer gives up its own after one late answer.
 sql "$was" 'ALTER ROLE app SUPERUSER'
 pool=()
-for _ in $(seq 45); do
-    (on_host app psql -XAtq "host=${ADDRESS[$was]} user=app dbname=app options='-c client_connection_check_interval=1s'" \
+for _ in $(seq 40); do
+    (on_host app timeout 150 sh -c 'until psql -XAtq "$@"; do sleep 1; done' sh \
+        "host=${ADDRESS[$was]} user=app dbname=app options='-c client_connection_check_interval=1s'" \
         -c 'SELECT pg_sleep(600)' </dev/null >/dev/null 2>&1) &
     pool+=($!)
     disown
@@ -50,7 +52,7 @@ has_sync_set() { status "$was" | jq -e ".joint == null and (.sync.members | leng
 expect 'the sync set changes all the same' await 20 has_sync_set 1
 start "$(other_than "$was")"
 expect 'there and back' await 60 has_sync_set 2
-expect 'all that without a free connection' full
+expect 'all that without a free connection' await 3 full
 kill "${pool[@]}" 2>/dev/null || :
 await 20 not full
 prove
