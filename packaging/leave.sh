@@ -223,8 +223,10 @@ $(printf '%s\n' "$answer" | tail -n 1)
 END
 }
 
+# A former primary that hears nobody cannot know that it was replaced, so only the operator can choose its part.
 choose_part() { # sets part: primary or other
     part=primary
+    choice='If another server has left as the primary, add --as-standby. Add --as-primary only if this server has the newest data, and all other servers are permanently stopped.'
     if [ -n "$as_primary" ]; then
         [ "$role" = database ] || fail "cannot use --as-primary, because member \"$member\" is not a database server"
         systemctl is-active --quiet "$unit" || return 0
@@ -243,13 +245,16 @@ choose_part() { # sets part: primary or other
             part=other
             [ -z "$serving" ] || [ -n "$left_out" ] || fail "the cluster is still in service, and its primary is $primary" "" \
                 "Run this command on the host of $primary first. To remove only $member from the cluster, run \"pgmesh member remove $member\" first."
-        elif [ -z "$serving$closed" ]; then
-            fail "member \"$member\" is the primary, but does not accept writes" "A standby may be about to be promoted." \
-                "See \"pgmesh status\". If all other members are permanently stopped, add --as-primary."
+        elif [ -n "$serving$closed" ]; then
+            [ -z "$as_standby" ] || fail "cannot use --as-standby, because member \"$member\" is the primary"
+        else
+            part=other
+            [ -n "$as_standby" ] || fail "member \"$member\" was the primary, but does not accept writes" \
+                "A standby may have replaced it, or be about to." "See \"pgmesh status\". $choice"
         fi
-    elif [ "$role" = database ]; then
+    elif [ "$role" = database ] && [ -z "$as_standby" ]; then
         fail "member \"$member\" is not running" "The member must be running so that this command can check whether it is the primary." \
-            "Start $unit. Alternatively, if this server has the newest data and all other members are permanently stopped, add --as-primary."
+            "Start $unit. $choice"
     else
         part=other
     fi
@@ -370,16 +375,19 @@ leave_as_other() {
     confirm_leave "Member $member is stopped permanently."
     stop_member 'done'
     [ "$role" = database ] || return 0
+    data=$(setting "$etc/$member/node.conf.left" data_dir)
+    ! as_owner test -e "$data/PG_VERSION" || as_owner touch "$data/standby.signal" # It must never become a second primary.
     release_data "$etc/$member/node.conf.left"
-    printf 'PostgreSQL is stopped. Its data remains in %s.\n' "$(setting "$etc/$member/node.conf.left" data_dir)"
+    printf 'PostgreSQL is stopped. Its data remains in %s.\n' "$data"
 }
 
 leave() { # member, options
-    member=$1 as_primary='' confirmed='' cluster='' here=$PWD count=$(($# - 1))
+    member=$1 as_primary='' as_standby='' confirmed='' cluster='' here=$PWD count=$(($# - 1))
     shift
     while [ "$count" -gt 0 ]; do # Those for "pgmesh pause" move to the end of the list.
         case $1 in
             --as-primary) as_primary=yes ;;
+            --as-standby) as_standby=yes ;;
             --yes) confirmed=yes ;;
             --key=* | --key-passphrase-file=*) set -- "$@" "$1" ;;
             --key | --key-passphrase-file)
@@ -392,6 +400,7 @@ leave() { # member, options
         shift
         count=$((count - 1))
     done
+    [ -z "$as_primary" ] || [ -z "$as_standby" ] || wrong "--as-primary and --as-standby cannot be used together"
     [ "$(id -u)" -eq 0 ] || fail "must be root to remove a member from pgmesh"
     cd / # PostgreSQL's user may not be allowed into the current directory.
     settings=$etc/$member/node.conf
@@ -406,6 +415,7 @@ leave() { # member, options
         settings=$settings.left part=primary
         cluster=$(cat "$etc/$member/left")
         [ "$cluster" != 'done' ] || { printf 'Member %s has already left pgmesh.\n' "$member"; return; }
+        [ -z "$as_standby" ] || fail "cannot use --as-standby, because member \"$member\" has begun to leave as the primary"
         owner=$(setting "$settings" user)
     else
         fail "there is no member \"$member\" on this host" "" 'Run "pgmesh-member list" to see the installed members.'
