@@ -36,6 +36,7 @@
 #include "node/pg/failover/pg_seal.h"
 #include "node/pg/replication/pg_slots.h"
 #include "node/pg/replication/pg_stall_watch.h"
+#include "node/pg/replication/pg_sync.h"
 #include "node/pg/server/pg_stop.h"
 #include "node/pg/pg_upgrade.h"
 #include "node/pg/replication/pg_upstream.h"
@@ -43,6 +44,7 @@
 enum {
     /* A starting server is polled this often, because clients may be waiting for it. */
     STARTING_MS = 4,
+    CONFIRM_MS = 20,
     /* This only bounds one step.  The kill is repeated until it succeeds. */
     KILL_WAIT_MS = 2000,
     /* The delay of a restart is short after a single crash, and limited so that a repaired server soon returns. */
@@ -385,6 +387,20 @@ static const char SEGMENT_SQL[] =
     "SELECT (pg_current_wal_lsn() - '0/0'::pg_lsn) % setting::numeric > setting::numeric / 4"
     " AND has_function_privilege('pg_switch_wal()', 'execute') AS long FROM pg_settings WHERE name = 'wal_segment_size'";
 
+/* Waits until the successor confirms more WAL.  A broken connection counts as streaming for some seconds, and a server that
+ * is stopping accepts no new one. */
+static void await_successor(struct hand *h, instant began)
+{
+    lsn_t first = h->goal.successor == MEMBER_NONE ? 0 : pg_stop_find_confirmed(h);
+    bool is_silent = first != 0 && first != UINT64_MAX;
+
+    while (is_silent && hand_ms_since(began) < h->config->core.switchover_timeout_ms / 2 &&
+           hand_wait(h, -1, 0, CONFIRM_MS)) {
+        pg_sync_work(h); /* Commits may be waiting for the same standby. */
+        is_silent = pg_stop_find_confirmed(h) <= first;
+    }
+}
+
 /* What is long, while everybody still writes.  If it does not work out, the switchover takes the time instead. */
 static void prepare_switchover(struct hand *h)
 {
@@ -406,7 +422,7 @@ static void prepare_switchover(struct hand *h)
         pg_conn_command(h, h->control, "CHECKPOINT", CHECKPOINT_MS, true))
         h->checkpointed = fence_now();
     pg_slots_named_wait(h, began);
-    pg_stop_await_successor(h, began);
+    await_successor(h, began);
     pg_promote_identify(h);
 }
 

@@ -225,8 +225,7 @@ static void note_senders(struct hand *h)
         stop.cascades = stop.cascades && stop.senders[i].to != h->goal.upstream;
 }
 
-/* Returns how far the successor has confirmed WAL: UINT64_MAX if it lacks none, and 0 if it has no walsender here. */
-static lsn_t find_confirmed(struct hand *h)
+lsn_t pg_stop_find_confirmed(struct hand *h)
 {
     static const char sql[] = "SELECT application_name, flush_lsn, flush_lsn >= pg_current_wal_flush_lsn() AS level"
                               " FROM pg_stat_replication";
@@ -238,16 +237,6 @@ static lsn_t find_confirmed(struct hand *h)
             confirmed = pg_conn_bool(r, i, "level") ? UINT64_MAX : pg_conn_lsn(r, i, "flush_lsn");
     PQclear(r);
     return confirmed;
-}
-
-void pg_stop_await_successor(struct hand *h, instant began)
-{
-    lsn_t first = h->goal.successor == MEMBER_NONE ? 0 : find_confirmed(h);
-    bool is_silent = first != 0 && first != UINT64_MAX;
-
-    while (is_silent && hand_ms_since(began) < h->config->core.switchover_timeout_ms / 2 &&
-           hand_wait(h, -1, 0, TICK_MS))
-        is_silent = find_confirmed(h) <= first;
 }
 
 /* MEMBER_NONE: all standbys.  Any of them may be the feeder of a successor that has no walsender here. */

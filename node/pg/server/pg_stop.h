@@ -16,7 +16,6 @@
 
 #include <sys/types.h>
 
-#include "policy/instant.h"
 #include "node/pg/plan/pg_step.h"
 
 struct hand;
@@ -32,9 +31,8 @@ bool pg_stop_foreign(struct hand *h, pid_t pid);
 /* Before a stop that is planned, while everybody still writes: until the running archive_command ends, or has taken so long that the stop
  * will not wait for it.  How many milliseconds that took. */
 int64_t pg_stop_await_archive(struct hand *h);
-/* Waits until the successor confirms more WAL, for at most half of switchover_timeout since `began`.  A broken connection
- * counts as streaming for some seconds, and a server that is stopping accepts no new one. */
-void pg_stop_await_successor(struct hand *h, instant began);
+/* Returns how far the goal's successor has confirmed WAL: UINT64_MAX if it lacks none, and 0 if it has no walsender. */
+lsn_t pg_stop_find_confirmed(struct hand *h);
 /* Kills what a process of PostgreSQL's has started and waits for: a command of the shell.  How many. */
 int pg_stop_commands(struct hand *h, pid_t parent);
 

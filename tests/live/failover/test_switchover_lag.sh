@@ -39,4 +39,15 @@ expect 'a standby whose connection has just broken is refused' refuses 'cannot s
 heal db1
 must 'it streams again' await 60 settled 2
 expect 'writes went on meanwhile, too' outage_below 5000 "$since"
+
+crash db2
+must 'one synchronous standby is left' await 30 eval 'status db3 | jq -e ".joint == null and (.sync.members | length) == 1" >/dev/null'
+since=$(clock)
+unplug db1
+expect 'it is refused when its host has just vanished' not pgmesh_as app switchover --to db1 --warm 0
+must 'the primary goes on alone' await 30 writes_flow
+expect 'without waiting for the end of the switchover' outage_below 4000 "$since"
+plug db1
+start db2
+must 'both return' await 60 settled 2
 prove
