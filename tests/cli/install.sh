@@ -51,6 +51,7 @@ if [ "$(id -u)" = 0 ]; then
         rm -rf copied && cp -a orders/db2 copied
         printf 'host all all 10.0.0.0/8 reject' >shared/rules.conf
         mkdir shared/debian && echo 'staff bert app' >shared/debian/names.conf
+        mkdir -m 700 shared/closed
         touch shared/host.crt
         echo own >shared/host.key
         chown postgres: shared/host.key && chmod 640 shared/host.key
@@ -63,6 +64,7 @@ if [ "$(id -u)" = 0 ]; then
 pg_hba.conf pg_hba_file rules.conf
 pg_ident.conf pg_ident_file debian/names.conf
 postgresql.conf pg_conf_file missing.conf
+dh.pem pg.ssl_dh_params_file closed/dh.pem
 server.crt pg.ssl_cert_file host.crt
 server.key pg.ssl_key_file host.key
 COPIES
@@ -77,7 +79,8 @@ COPIES
             verdict 'and its copy is removed' [ ! -e managed/etc/db2/pg_hba.conf ]
             verdict "a default of Debian's package is not used" names 'pg_ident_file = pg_ident.conf'
             verdict 'a missing file may still arrive' names "pg_conf_file = $PWD/shared/missing.conf"
-            verdict 'and both are reported' [ "$(grep -c '^Warning: db2 reads the copy' <<<"$text")" = 2 ]
+            verdict 'but not in a directory that the member cannot enter' names 'pg.ssl_dh_params_file = dh.pem'
+            verdict 'and all three are reported' [ "$(grep -c '^Warning: db2 reads the copy' <<<"$text")" = 3 ]
             verdict "the host's own certificate and key are used" names "pg.ssl_key_file = $PWD/shared/host.key"
         fi
     fi

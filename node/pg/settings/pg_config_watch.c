@@ -57,8 +57,9 @@ static uint64_t sum_of_files(const char *folder)
 static uint64_t sum_of_rules(const struct config *c)
 {
     char path[FILE_PATH_SIZE];
-    uint64_t sum = sum_of_file(AT_FDCWD, c->pg_hba_file) + sum_of_file(AT_FDCWD, c->pg_ident_file);
+    uint64_t sum = sum_of_file(AT_FDCWD, config_find_file(c, c->pg_hba_file, path));
 
+    sum += sum_of_file(AT_FDCWD, config_find_file(c, c->pg_ident_file, path));
     if (file_path(path, c->data_dir, "pg_hba.conf"))
         sum += sum_of_file(AT_FDCWD, path);
     if (file_path(path, c->data_dir, "pg_ident.conf"))

@@ -58,6 +58,7 @@ void pg_hba_reload_follow_edits(struct hand *h, int64_t *seen_us)
 {
     const struct config *c = h->config;
     const struct pg_sample sample = hand_sample(h);
+    char copy[FILE_PATH_SIZE];
     if (sample.loaded_us == *seen_us)
         return;
 
@@ -73,8 +74,8 @@ void pg_hba_reload_follow_edits(struct hand *h, int64_t *seen_us)
     }
 
     if (has_edit || was_edited(c->data_dir, "pg_ident.conf", after_us, *seen_us) ||
-        was_edited(".", c->pg_hba_file, after_us, *seen_us) ||
-        was_edited(".", c->pg_ident_file, after_us, *seen_us)) {
+        was_edited(".", config_find_file(c, c->pg_hba_file, copy), after_us, *seen_us) ||
+        was_edited(".", config_find_file(c, c->pg_ident_file, copy), after_us, *seen_us)) {
         /* A server that follows a source writes all its files together. */
         atomic_store(sample.following.state != FOLLOW_NONE ? &h->conf_news : &h->members_news, true);
         eventfd_write(h->wake, 1);

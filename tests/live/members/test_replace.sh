@@ -72,6 +72,9 @@ expect 'with one db2, which votes and has its priority' shows '(.voters | sort) 
 expect 'writes flow' await 20 writes_flow
 admits_leaver() { [ "$(sql new2 "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{leaver}'")" = "$1" ]; } # number of rules
 expect 'the new db2 has the shared rule' admits_leaver 1
+at new2 sh -c "echo 'host all leaver 10.9.0.0/16 trust' >>/etc/pgmesh/db2/pg_hba.conf"
+sql new2 'SELECT pg_reload_conf()' >/dev/null
+expect 'and follows an edit of its copy' await 10 admits_leaver 2
 at new2 sh -c ': >/etc/rules.conf'
 sql new2 'SELECT pg_reload_conf()' >/dev/null
 expect 'until the shared file arrives without it' await 10 admits_leaver 0
