@@ -178,6 +178,18 @@ stands_in() {
     must 'the archive reaches its log' await 60 is_archived "$(sql db1 'SELECT pg_walfile_name(pg_switch_wal())')"
 }
 
+recertified() {
+    local own='pgmesh_tls_ca=~/chain.crt pgmesh_tls_ca_key=~/issuing.key pgmesh_tls_ca_passphrase='
+    must 'the company has an intermediate authority' on_laptop sh -ec 'exec 2>/dev/null
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=root -keyout root.key -out root.crt
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=issuing -CA root.crt -CAkey root.key -keyout issuing.key -out issuing.crt
+        cat issuing.crt orders/keys/ca.crt >chain.crt'
+    expect 'without its root, it is refused' refuses rootless 'up to its root. Nothing was changed' -e "$own"
+    cat "$laptop/root.crt" >>"$laptop/chain.crt"
+    must 'with it, a preview succeeds' played rooted --check -e "$own"
+    expect 'and announces new certificates' plans rooted 'issue a certificate'
+}
+
 rebuilt() {
     local authority
     authority=$(cksum "$keys/ca.crt")
@@ -218,7 +230,7 @@ linted() {
 }
 
 set_up "${three_passphrases[@]}"
-[ $# -gt 0 ] || set -- linted described started previewed refused made installed repeated witnessless crowded edited reverted patched stands_in rebuilt
+[ $# -gt 0 ] || set -- linted described started previewed refused made installed recertified repeated witnessless crowded edited reverted patched stands_in rebuilt
 for chapter; do
     case $chapter in
         repeated | stands_in) under_writes "$chapter" ;;

@@ -66,7 +66,7 @@ argument_specs:
         description: Whether the servers use and verify TLS.
       pgmesh_tls_ca:
         type: str
-        description: The certificate of your own authority, instead of a generated one.
+        description: The certificate of your own authority, followed by any others up to its root.
       pgmesh_tls_ca_key:
         type: str
         description: The key of your own authority.

@@ -46,7 +46,7 @@
           or lookup('ansible.builtin.file', pgmesh_authority).split() != pgmesh_seen.certificate.authority.split()) }}"
         text: install the authority's certificate
       - if: "{{ pgmesh_has_certificate and not pgmesh_tls_cert and (pgmesh_seen.certificate.days < pgmesh_tls_renew_days | int
-          or pgmesh_names is not subset(pgmesh_seen.certificate.names | map('pgmesh_format_alt_name') | list)) }}"
+          or pgmesh_has_new_signer or pgmesh_names is not subset(pgmesh_seen.certificate.names | map('pgmesh_format_alt_name') | list)) }}"
         text: issue a certificate
       - if: "{{ pgmesh_has_certificate and pgmesh_tls_cert | length > 0
           and lookup('ansible.builtin.file', [playbook_dir, pgmesh_tls_cert | expanduser] | path_join).split() != pgmesh_seen.certificate.text.split() }}"
@@ -117,7 +117,7 @@
 
 - name: Check a new certificate
   ansible.builtin.include_tasks: certificate_check.yml
-  when: pgmesh_role == 'database' and pgmesh_has_certificate and pgmesh_tls_cert | length > 0 and pgmesh_authority is exists
+  when: pgmesh_role == 'database' and pgmesh_has_certificate and pgmesh_authority is exists
 
 - name: Have pgmesh check the new cluster
   pgmesh_command:
