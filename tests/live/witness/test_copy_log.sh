@@ -25,8 +25,11 @@ must 'a backup is scheduled' logged backup.txt pgmesh_as "$leader" backup schedu
 must 'it is good' await 60 eval '[ -n "$(field "$standby" .backup.last_success.finished_at)" ]'
 writer_start
 
-# This file is not flushed. The kernel writes it within half a minute, and without it a new backup would be needed.
-must 'the standby stores what it knows of the archive' await 20 sync "$work/$standby"/state/{hand.archived,.}
+# These files reach the disk later than the status, and without them a new backup would be needed.
+has_stored() { # state directory
+    [ "$(awk 'NR == 1 { print $7 }' "$1/backups")" = 5 ] && sync "$1"/{hand.archived,backups,.} # 5 is BACKUP_SUCCEEDED.
+}
+must 'the standby stores what it knows of the backup and the archive' await 20 has_stored "$work/$standby/state"
 
 must 'the standby loses power' cut_power "$standby"
 must 'the witness stands in' await 20 witness_is_alone "$leader"
