@@ -423,7 +423,11 @@ START_TEST(postgres_outlives_a_configuration_that_was_broken_after_the_start)
     kill(trial.agent, SIGKILL);
 
     AWAIT(size_of("misconfigured") >= 1);
-    AWAIT(kill(trial.guard, SIGHUP) == 0 && size_of("misconfigured") >= 2);
+
+    /* The guard passes the signal on, so an agent needs time to start before the next one. */
+    int looks = 0;
+    AWAIT(size_of("misconfigured") >= 2 || (looks++ % 1000 == 0 && kill(trial.guard, SIGHUP) != 0));
+    ck_assert_int_ge(size_of("misconfigured"), 2);
     ck_assert(!fence_is_empty(&trial.fence));
     stop();
 }
