@@ -18,7 +18,7 @@
 # its own, for example:   // LINK: node/pg/state/pg_config.c
 
 # The programs, the manual pages and the packages all take their version from here.
-VERSION      := 0.6
+VERSION      := 0.7
 
 BUILDDIR     ?= build
 SAN          ?=

@@ -1,7 +1,7 @@
 ---
 namespace: pgmesh
 name: cluster
-version: 0.6.0 # This follows VERSION in the Makefile. An installation from Git reads it here.
+version: 0.7.0 # This follows VERSION in the Makefile. An installation from Git reads it here.
 readme: README.md
 description: A PostgreSQL cluster under pgmesh, with TLS, backups and application hosts
 authors:

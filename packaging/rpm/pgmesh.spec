@@ -301,7 +301,7 @@ fi
 %{_datadir}/pgmesh/pgbouncer
 
 %changelog
-* Sun Jan 03 2027 pgmesh contributors <pgmesh@example.org> - @VERSION@-1
+* Tue Jan 05 2027 pgmesh contributors <pgmesh@example.org> - @VERSION@-1
 - See docs/release-notes.md.
 
 * Sat Nov 21 2026 pgmesh contributors <pgmesh@example.org> - 0.1-1
