@@ -22,7 +22,11 @@ name=\${5#orders-}
 shift 8
 exec nsenter -t "\$(cat "$scratch/\${name%-0}.pid")" -m -p -n -u -i -- env -i PATH=/usr/bin setpriv --reuid=$pod_user --regid=0 --clear-groups "\$@"
 END
-    printf '#!/bin/sh\necho "$*" >>%s\n' "$scratch/helm.txt" >"$scratch/tools/helm"
+    cat >"$scratch/tools/helm" <<END
+#!/bin/sh
+echo "\$*" >>"$scratch/helm.txt"
+[ "\$1" != history ] || echo '[{"revision": 1, "status": "deployed"}]'
+END
     printf '#!/bin/sh\nprintf "1M-blocks\\n4000\\n"\n' >"$scratch/df" # The pods' volumes seem to have this size.
     chmod +x "$scratch"/tools/* "$scratch/df"
 }
