@@ -180,6 +180,7 @@ stands_in() {
 
 recertified() {
     local own='pgmesh_tls_ca=~/chain.crt pgmesh_tls_ca_key=~/issuing.key pgmesh_tls_ca_passphrase='
+    local name installed=/etc/ssl/pgmesh/orders/ca.crt
     must 'the company has an intermediate authority' on_laptop sh -ec 'exec 2>/dev/null
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=root -keyout root.key -out root.crt
         openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=issuing -CA root.crt -CAkey root.key -keyout issuing.key -out issuing.crt
@@ -188,6 +189,11 @@ recertified() {
     cat "$laptop/root.crt" >>"$laptop/chain.crt"
     must 'with it, a preview succeeds' played rooted --check -e "$own"
     expect 'and announces new certificates' plans rooted 'issue a certificate'
+
+    for name in db1 db2; do on "$name" tee "$installed" <"$laptop/chain.crt" >/dev/null; done
+    cp "$laptop/issuing.crt" "$laptop/chain.crt"
+    expect 'nor can the root be taken from servers that have it' refuses uprooted 'up to its root. Nothing was changed' -e "$own"
+    for name in db1 db2; do on "$name" tee "$installed" <"$keys/ca.crt" >/dev/null; done
 }
 
 rebuilt() {

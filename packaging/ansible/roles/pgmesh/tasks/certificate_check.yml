@@ -4,7 +4,7 @@
     pgmesh_supplied: "{{ lookup('ansible.builtin.file', [playbook_dir, pgmesh_tls_cert | expanduser] | path_join) }}"
   when:
     - pgmesh_tls_cert | length > 0
-    - pgmesh_supplied.split() != pgmesh_seen.certificate.text.split()
+    - pgmesh_has_new_authority or pgmesh_supplied.split() != pgmesh_seen.certificate.text.split()
   block:
     - name: Verify its chain, dates, key and names, as its clients will
       ansible.builtin.command:
@@ -28,8 +28,8 @@
         quiet: true
 
 # The role signs as the first certificate in the file, and clients accept only a chain that ends at a root.
-- name: Check the authority that you supply, before it signs a certificate
-  when: pgmesh_has_new_signer
+- name: Check the authority that you supply, before any server gets it
+  when: pgmesh_has_signer and pgmesh_has_new_authority
   block:
     - name: Verify its chain and dates
       ansible.builtin.command:
