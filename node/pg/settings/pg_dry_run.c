@@ -100,7 +100,7 @@ static int find_line(const char *path, const char *wanted)
 static void tell_source(const struct config *c, const char *folder, const char *path, int number,
                         struct problem *err)
 {
-    char line[LINE_SIZE];
+    char line[LINE_SIZE], copy[FILE_PATH_SIZE];
 
     if (!read_line(path, number, line))
         return;
@@ -118,10 +118,10 @@ static void tell_source(const struct config *c, const char *folder, const char *
 
     const char *named = "", *own = NULL;
     if (strstr(path, "ident")) {
-        named = c->pg_ident_file;
+        named = config_find_file(c, c->pg_ident_file, copy);
         own = "pg_ident.conf";
     } else if (strstr(path, "hba")) {
-        named = c->pg_hba_file;
+        named = config_find_file(c, c->pg_hba_file, copy);
         own = "pg_hba.conf";
     }
 
