@@ -277,8 +277,9 @@ static void report_copies(struct output *out, const struct config *c, const stru
         if (kind == BESIDE_CERT || kind == BESIDE_KEY || original[0] == '\0')
             continue;
         output_notice(out,
-                      text("%s will read a copy of \"%s\" while its host lacks that file", m->name, original),
-                      "The copy does not follow later changes, so put that file on the new host.");
+                      text("%s will read a copy of \"%s\" if its host lacks that file", m->name, original),
+                      "The copy does not follow later changes, so put that file on the new host before you "
+                      "install the member.");
     }
 }
 

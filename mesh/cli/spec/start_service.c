@@ -58,20 +58,24 @@ static bool adopts_server(const char *folder)
 
 int start_member(struct inspect *x, const char *folder, const char *name, bool told)
 {
-    char said[1024] = "";
+    char progress[2], said[16384] = "";
     told = told || (!x->out.json && adopts_server(folder)); /* The operator must see what changes. */
     struct run r = {.program = "pgmesh-member",
                     .args = (const char *const[]){"add", folder, "--start", NULL},
-                    .output = {.at = said, .size = told ? 0 : sizeof said, .newest = true}};
+                    .output = {.at = progress, .size = told ? 0 : sizeof progress},
+                    .errors = {.at = said, .size = told ? 0 : sizeof said, .newest = true}};
+
+    /* Warnings are shown after a success too. */
     fflush(x->out.to);
-    if (!run_program(&r)) {
-        pass_on(&x->out, said);
+    bool is_started = run_program(&r);
+    pass_on(&x->out, said);
+    if (!is_started)
         return output_fail(
             &x->out, EXIT_REFUSED, text("could not start %s", name), NULL,
             text("The member's directory is already on this host. Fix the problem, then run pgmesh-member "
                  "add %s --start",
                  folder));
-    }
+
     make_remove(folder);
     return EXIT_OK;
 }

@@ -72,6 +72,10 @@ expect 'with one db2, which votes and has its priority' shows '(.voters | sort) 
 expect 'writes flow' await 20 writes_flow
 admits_leaver() { [ "$(sql new2 "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{leaver}'")" = "$1" ]; } # number of rules
 expect 'the new db2 has the shared rule' admits_leaver 1
+expect 'from a copy, as "join" has said' grep -q '^Warning: db2 reads the copy .*/etc/rules.conf' "$work/log/join.txt"
+at new2 sh -c "cp /etc/pgmesh/db2/pg_hba.conf /root/rules && echo 'host all all 10.0.0.0/8 trsut' >>/etc/pgmesh/db2/pg_hba.conf"
+expect 'an error in that copy is found there' refuses '/etc/pgmesh/db2/pg_hba.conf:' at new2 pgmesh config check /etc/pgmesh/db2/node.conf
+at new2 cp /root/rules /etc/pgmesh/db2/pg_hba.conf
 at new2 sh -c "echo 'host all leaver 10.9.0.0/16 trust' >>/etc/pgmesh/db2/pg_hba.conf"
 sql new2 'SELECT pg_reload_conf()' >/dev/null
 expect 'and follows an edit of its copy' await 10 admits_leaver 2
