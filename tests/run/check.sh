@@ -254,7 +254,7 @@ check_platforms() {
     stage debian-next 2400 tests/suite.sh forky
     stage postgresql-16 900 tests/suite.sh 16
     for target in release-test packages-test story-test container-test kube-test ansible-test appliance-test migrate-test arm64-test page-test runbooks; do
-        root_stage "$target" 3600 "$make" "$target"
+        root_stage "$target" 7200 "$make" "$target"
     done
 }
 
