@@ -42,7 +42,7 @@
     pgmesh_differing: "{{ pgmesh_conf | pgmesh_name_changes(pgmesh_wanted)
       if pgmesh_is_member else pgmesh_conf | pgmesh_name_missing(['local_port=' ~ pgmesh_local_port] + pgmesh_host_settings) }}"
     pgmesh_edits:
-      - if: "{{ (pgmesh_has_tls or pgmesh_has_https) and (not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept or pgmesh_has_new_authority) }}"
+      - if: "{{ pgmesh_has_new_authority }}"
         text: install the authority's certificate
       - if: "{{ pgmesh_has_certificate and not pgmesh_tls_cert and (pgmesh_seen.certificate.days < pgmesh_tls_renew_days | int
           or pgmesh_has_new_signer or pgmesh_names is not subset(pgmesh_seen.certificate.names | map('pgmesh_format_alt_name') | list)) }}"

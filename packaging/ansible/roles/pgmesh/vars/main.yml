@@ -13,7 +13,8 @@ pgmesh_uses_sudo: "{{ ansible_facts.env.SUDO_USER | default('root') != 'root' }}
 pgmesh_etc: /etc/pgmesh/{{ pgmesh_name }}
 pgmesh_unit: pgmesh-{{ 'node' if pgmesh_role == 'database' else pgmesh_role }}@{{ pgmesh_name }}
 pgmesh_authority: "{{ [playbook_dir, pgmesh_tls_ca | expanduser] | path_join if pgmesh_tls_ca else pgmesh_dir ~ '/ca.crt' }}"
-pgmesh_has_new_authority: "{{ lookup('ansible.builtin.file', pgmesh_authority).split() != pgmesh_seen.certificate.authority.split() }}"
+pgmesh_has_new_authority: "{{ (pgmesh_has_tls or pgmesh_has_https) and (not pgmesh_tls_ca and 'ca.crt' not in pgmesh_kept
+  or lookup('ansible.builtin.file', pgmesh_authority).split() != pgmesh_seen.certificate.authority.split()) }}"
 pgmesh_has_signer: "{{ pgmesh_tls_ca | length > 0 and pgmesh_tls_ca_key | length > 0 and not pgmesh_tls_cert }}"
 pgmesh_has_new_signer: "{{ pgmesh_has_signer and lookup('ansible.builtin.file', pgmesh_authority).split('END CERTIFICATE')[0].split()
   != pgmesh_seen.certificate.authority.split('END CERTIFICATE')[0].split() }}"
