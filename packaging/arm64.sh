@@ -18,8 +18,8 @@ root=$here/root
 triplet=aarch64-linux-gnu
 # The libraries of the group "build" in install-deps.sh.
 libraries=(libpq-dev libssl-dev libzmq3-dev libczmq-dev libsodium-dev libmsgpack-dev libjansson-dev libmicrohttpd-dev libgnutls28-dev libcurl4-gnutls-dev)
-# The unit tests call ip, openssl and pgbouncer.
-include=make,debhelper,iproute2,openssl,pgbouncer,qemu-user,crossbuild-essential-arm64,pkgconf:arm64,check:arm64$(printf ',%s:arm64' "${libraries[@]}")
+# The unit tests call ip, openssl and pgbouncer, and look up time zones.
+include=make,debhelper,iproute2,openssl,pgbouncer,tzdata,qemu-user,crossbuild-essential-arm64,pkgconf:arm64,check:arm64$(printf ',%s:arm64' "${libraries[@]}")
 
 fail() { # error, detail, hint
     printf 'arm64: ERROR:  %s\nDETAIL:  %s\nHINT:  %s\n' "$@" >&2

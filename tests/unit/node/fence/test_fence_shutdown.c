@@ -5,6 +5,7 @@
 #undef _FORTIFY_SOURCE
 #define _GNU_SOURCE
 #include "node/fence/fence_shutdown.h"
+#include "tests/unit/support/emulation.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
@@ -127,8 +128,10 @@ int main(int argc, char **argv)
     Suite *s = suite_create("fence_shutdown");
     TCase *t = suite_case(s, "shutdown");
     tcase_add_checked_fixture(t, scratch_open, scratch_close);
-    tcase_add_test(t, a_thawed_server_reaches_nobody);
-    tcase_add_test(t, a_starting_server_stays_frozen);
-    tcase_add_test(t, a_hung_volume_does_not_block_the_caller);
+    if (!skip_if_emulated("shutdown", "an emulated postmaster looks like QEMU to the fence")) {
+        tcase_add_test(t, a_thawed_server_reaches_nobody);
+        tcase_add_test(t, a_starting_server_stays_frozen);
+        tcase_add_test(t, a_hung_volume_does_not_block_the_caller);
+    }
     return suite_run(s);
 }

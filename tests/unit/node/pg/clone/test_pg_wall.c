@@ -4,6 +4,7 @@
 #include "mesh/io/system/run.h"
 #include "node/pg/clone/pg_wall.h"
 #include "node/pg/datadir/pg_remove.h"
+#include "tests/unit/support/emulation.h"
 #include "tests/unit/support/scratch.h"
 #include "tests/unit/support/suite.h"
 
@@ -94,6 +95,7 @@ int main(void)
 
     tcase_add_checked_fixture(all, scratch_open, scratch_close);
     tcase_add_loop_test(all, denies_only_what_is_used, 0, 2 * ROWS(rows));
-    tcase_add_loop_test(all, mounts_deny_only_what_is_used, 0, ROWS(rows));
+    if (!skip_if_emulated("mounts", "QEMU does not pass open_tree() on to the kernel"))
+        tcase_add_loop_test(all, mounts_deny_only_what_is_used, 0, ROWS(rows));
     return suite_run(suite);
 }
