@@ -350,6 +350,7 @@ struct pg_sample {
     char archive_lacks[2][PG_SEGMENT_SIZE]; /* first and last segment that is missing in the archive; "" */
     uint8_t n_standbys;
     struct pg_standby standbys[DATABASES_MAX];
+    uint32_t standbys_age_ms; /* since those rows were read */
     struct pg_following following;
     struct commit_library_report commit_library;
     struct version_trial version_trial;

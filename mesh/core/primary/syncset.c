@@ -122,10 +122,18 @@ static bool is_slow(const struct core *c, int i)
     return c->upkeep.slow[i] && may_go_alone(c);
 }
 
+/* Only the time until the last reading counts.  The agent may be unable to read the positions, for example while it waits for
+ * the disk of the server's log, and an old reading does not show that a standby has stopped. */
+static bool is_seen_overdue(const struct core *c, instant since)
+{
+    span limit = span_ms(STALLS * (int64_t)c->set.standby_timeout_ms);
+    return !instant_is_never(since) && instant_elapsed_least(c->upkeep.observed, since).ns > limit.ns;
+}
+
 /* It may be making progress, but what it confirms was written long ago. */
 static bool lags(const struct core *c, int i)
 {
-    return ms_since(c, c->upkeep.marked[i]) > STALLS * (int64_t)c->set.standby_timeout_ms;
+    return is_seen_overdue(c, c->upkeep.marked[i]);
 }
 
 /* A host that vanished sends no reset: its walsender goes on "streaming" until a time limit of its own (5 s).  So one that
@@ -138,8 +146,9 @@ static bool stalled(const struct core *c, int i)
     bool heard = m >= 0 && peer_fresh(c, m, span_ms(timeout_ms)) &&
                  instant_elapsed_most(c->now, c->peers[m].direct).ns <= span_ms(timeout_ms).ns;
     instant since = c->upkeep.advanced[i];
-    return !instant_is_never(since) &&
-           instant_elapsed_least(c->now, since).ns > span_ms(heard ? STALLS * timeout_ms : timeout_ms).ns;
+    if (heard)
+        return is_seen_overdue(c, since);
+    return !instant_is_never(since) && instant_elapsed_least(c->now, since).ns > span_ms(timeout_ms).ns;
 }
 
 /* A server that does not answer may not serve its standbys either.  If it dropped them for that, nobody could replace it. */
@@ -154,6 +163,7 @@ static bool is_kept_waiting(const struct core *c, int i)
 void syncset_sampled(struct core *c)
 {
     struct upkeep *u = &c->upkeep;
+    u->observed = instant_sub(c->now, span_ms(c->sample.standbys_age_ms));
     for (int i = 0; i < decided(c)->n_databases; i++) {
         note_slowness(c, i);
         marks_note(c, i);

@@ -368,6 +368,7 @@ struct upkeep {
     instant ordered;
     instant since[DATABASES_MAX]; /* by position in record.databases: streaming since / gone since */
     bool up[DATABASES_MAX], came[DATABASES_MAX]; /* it streams; it has streamed in this term */
+    instant observed;                             /* when the standbys' positions were last read */
     lsn_t mark[DATABASES_MAX]; /* where our WAL ended when that standby had last passed its former mark */
     instant marked[DATABASES_MAX];
     lsn_t flushed[DATABASES_MAX];    /* the furthest that it has confirmed */

@@ -70,6 +70,7 @@ void pg_standbys_read(struct hand *h, const struct pg_senders *senders, const PG
 {
     HAND_ASSERT_LOCKED(h);
 
+    h->standbys_read = fence_now();
     h->sample.n_standbys = 0;
     for (int i = 0; i < PQntuples(r); i++) {
         char name[NAME_SIZE];

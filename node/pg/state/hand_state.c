@@ -169,6 +169,7 @@ void hand_post(struct hand *h)
 
     discount_pause(h);
     judge_answering(h);
+    h->sample.standbys_age_ms = h->sample.n_standbys > 0 ? (uint32_t)hand_ms_since(h->standbys_read) : 0;
     derive_findings(h);
     judge_guard(h);
     if (h->sample.timeline_max < atomic_load(&h->archive_timeline))

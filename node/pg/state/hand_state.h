@@ -322,6 +322,7 @@ struct hand {
     instant forbidden; /* until then a refused promotion bars this database, so that another one gets its turn */
     instant receiver_heard; /* when its last message was seen to change */
     bool receiver_known;
+    instant standbys_read;
     bool writer_ok, fresh_ok;
     instant answered; /* the writer, last; or since when it could */
     instant awake;     /* when this process was last seen to run; never: no thread keeps track of that */

@@ -272,6 +272,43 @@ START_TEST(who_neither_confirms_nor_is_heard_is_gone)
 }
 END_TEST
 
+static void repeat_reading(struct rig *r, int ms)
+{
+    for (int t = 0; t < ms; t += 50) {
+        r->pg.standbys_age_ms += 50;
+        wait(r, 50, true);
+    }
+}
+
+/* The positions were last read while a commit was under way. */
+START_TEST(an_old_reading_drops_only_a_standby_that_is_not_heard)
+{
+    struct rig *r = settled(NULL, true, true);
+    wait(r, 2000, true);
+    r->pg.lsn += 100;
+    repeat_reading(r, 20000);
+    ck_assert(sync_set_equal(&now(r)->sync[0], &both));
+
+    r->alive &= ~(1u << (DB2 - 1) | 1u << (DB3 - 1));
+    repeat_reading(r, 2000);
+    ck_assert(sync_set_equal(&now(r)->sync[0], &none));
+}
+END_TEST
+
+START_TEST(a_new_reading_shows_who_has_stopped)
+{
+    struct rig *r = settled(NULL, true, true);
+    wait(r, 2000, true);
+    r->pg.lsn += 100;
+    repeat_reading(r, 20000);
+
+    r->pg.standbys_age_ms = 0;
+    row_set(r, DB2, true, r->pg.lsn);
+    wait(r, 1000, true);
+    ck_assert(sync_set_equal(&now(r)->sync[0], &db2));
+}
+END_TEST
+
 /* Its mesh port alone is cut: its WAL says that it is there. */
 START_TEST(who_confirms_stays_whatever_way_it_is_heard)
 {
@@ -562,6 +599,8 @@ int main(void)
     tcase_add_test(tcase, what_is_gone_for_a_moment_is_in_no_joint);
     tcase_add_test(tcase, who_goes_during_a_checkpoint_leaves);
     tcase_add_test(tcase, who_neither_confirms_nor_is_heard_is_gone);
+    tcase_add_test(tcase, an_old_reading_drops_only_a_standby_that_is_not_heard);
+    tcase_add_test(tcase, a_new_reading_shows_who_has_stopped);
     tcase_add_test(tcase, who_confirms_stays_whatever_way_it_is_heard);
     tcase_add_test(tcase, who_confirms_without_an_agent_leaves_if_others_suffice);
     tcase_add_loop_test(tcase, a_slow_standby_leaves_when_commits_wait, 0, ROWS(slow_rows));
