@@ -146,9 +146,10 @@ static bool stalled(const struct core *c, int i)
     bool heard = m >= 0 && peer_fresh(c, m, span_ms(timeout_ms)) &&
                  instant_elapsed_most(c->now, c->peers[m].direct).ns <= span_ms(timeout_ms).ns;
     instant since = c->upkeep.advanced[i];
-    if (heard)
+    if (heard && c->peers[m].beat.pg.phase == PG_RECOVERY)
         return is_seen_overdue(c, since);
-    return !instant_is_never(since) && instant_elapsed_least(c->now, since).ns > span_ms(timeout_ms).ns;
+    return !instant_is_never(since) &&
+           instant_elapsed_least(c->now, since).ns > span_ms(heard ? STALLS * timeout_ms : timeout_ms).ns;
 }
 
 /* A server that does not answer may not serve its standbys either.  If it dropped them for that, nobody could replace it. */
@@ -274,6 +275,9 @@ static bool wanted(const struct core *c, int i, const struct sync_set *now)
         return true;
     int m = member_index(c, id); /* a copy that is not consistent yet could not be sealed */
     if (m < 0 || c->peers[m].beat.pg.phase != PG_RECOVERY)
+        return false;
+    /* An old row may be that of a connection that has ended. */
+    if (ms_since(c, c->upkeep.observed) > STALLS * (int64_t)c->set.standby_timeout_ms)
         return false;
     return ms >= SETTLE_MS && row->flush_lsn + LAG_MAX >= c->sample.lsn && !lags(c, i);
 }

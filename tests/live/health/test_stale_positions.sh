@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The agent of a busy primary cannot read the standbys' positions, as when its thread waits for the disk of PostgreSQL's log.
-# The standby still confirms every commit, so it must stay synchronous. One that is lost meanwhile must not stop the writes.
+# The standby still confirms every commit, so it must stay synchronous. It must be dropped if it is lost, and the old reading
+# must not bring it back.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../disks.sh"
 live_begin stale_positions
@@ -12,16 +13,17 @@ member app client -
 live_network
 unset 'MEMBERS[3]' # The application's host runs no member.
 must 'the standby gets a disk' make_disks db2
-live_init --set lease=2s --set answer_timeout=40s
+live_init --set lease=2s --set answer_timeout=10min
 start_all
 must 'a cluster comes up from nothing' await 90 whole 1
 must 'the application makes its table' make_ledger "$(primary)"
 begin_with_db1 1
 writer_start app
 
-# A session that is suspended in the middle of a query might hold a lock that commits need.
+# A session that is suspended in the middle of a query might hold a lock that commits need. The agent's first session is
+# the superuser's, and is soon replaced.
 suspend_probe() {
-    probe=$(sql db1 "SELECT pid FROM pg_stat_activity WHERE query LIKE 'EXECUTE as_primary%'")
+    probe=$(sql db1 "SELECT pid FROM pg_stat_activity WHERE usename = 'pgmesh' AND query LIKE 'EXECUTE as_primary%'")
     [ -n "$probe" ] && kill -STOP "$probe" || return 1
     [ "$(sql db1 "SELECT state FROM pg_stat_activity WHERE pid = $probe")" != idle ] || return 0
     kill -CONT "$probe"
@@ -49,7 +51,12 @@ mend_disks db2
 crash db2
 expect 'writes go on when it is lost' within 10 acks_after "${WRITER_LOGS[0]}" "$(clock)"
 
-kill -CONT "$probe"
+is_streaming() { [ "$(sql db1 "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'")" = 1 ]; }
+is_awaited() { [ -n "$(sql db1 'SHOW synchronous_standby_names')" ]; }
 start db2
+must 'it returns' await 40 is_streaming
+expect 'it does not become synchronous unseen' never 2 is_awaited
+
+kill -CONT "$probe"
 must 'the cluster heals' await 60 whole 1
 prove

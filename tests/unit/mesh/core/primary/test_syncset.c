@@ -292,6 +292,21 @@ START_TEST(an_old_reading_drops_only_a_standby_that_is_not_heard)
     r->alive &= ~(1u << (DB2 - 1) | 1u << (DB3 - 1));
     repeat_reading(r, 2000);
     ck_assert(sync_set_equal(&now(r)->sync[0], &none));
+
+    r->alive |= 1u << (DB2 - 1) | 1u << (DB3 - 1);
+    repeat_reading(r, 5000);
+    ck_assert(!now(r)->joint && sync_set_equal(&now(r)->sync[0], &none));
+}
+END_TEST
+
+START_TEST(an_old_reading_does_not_keep_a_stopped_server)
+{
+    struct rig *r = settled(NULL, true, true);
+    wait(r, 2000, true);
+    r->pg.lsn += 100;
+    r->beat[DB2].pg.phase = r->beat[DB3].pg.phase = PG_DOWN;
+    repeat_reading(r, 6000);
+    ck_assert(sync_set_equal(&now(r)->sync[0], &none));
 }
 END_TEST
 
@@ -600,6 +615,7 @@ int main(void)
     tcase_add_test(tcase, who_goes_during_a_checkpoint_leaves);
     tcase_add_test(tcase, who_neither_confirms_nor_is_heard_is_gone);
     tcase_add_test(tcase, an_old_reading_drops_only_a_standby_that_is_not_heard);
+    tcase_add_test(tcase, an_old_reading_does_not_keep_a_stopped_server);
     tcase_add_test(tcase, a_new_reading_shows_who_has_stopped);
     tcase_add_test(tcase, who_confirms_stays_whatever_way_it_is_heard);
     tcase_add_test(tcase, who_confirms_without_an_agent_leaves_if_others_suffice);
