@@ -106,6 +106,12 @@ CHECK_LIBS   := $(call libs_of,check)
 
 # ---- flags --------------------------------------------------------------------------------------------------
 
+# clang 22 is accepted beside GCC 16, because only it has libFuzzer.
+COMPILER := $(shell echo '__GNUC__ __clang_major__' | $(CC) -E -P - 2>/dev/null | awk '$$2 + 0 >= 22 { print "clang" } $$1 >= 16 { print "gcc" }')
+
+# Unions are compared and sent as bytes, but by default GCC clears only the member that an initializer names.
+LANGUAGE := -std=gnu23 $(if $(filter gcc,$(COMPILER)),-fzero-init-padding-bits=all)
+
 WARNINGS := -Wall -Wextra -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wno-format-truncation $(if $(filter-out 0,$(WERROR)),-Werror)
 CFLAGS   ?= -O2 -g
 HARDEN   ?= $(if $(SAN),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong -fstack-clash-protection)
@@ -114,13 +120,16 @@ HARDEN   ?= $(if $(SAN),,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector
 SANITIZERS := $(subst $(space),$(comma),$(patsubst fuzzer,fuzzer-no-link,$(subst $(comma), ,$(SAN))))
 SANITIZE   := $(if $(SAN),-fsanitize=$(SANITIZERS) -fno-sanitize-recover=all)
 
+# The system's libasan may belong to an older GCC, and has the same name.
+RUNTIMES   := $(if $(and $(SAN),$(filter gcc,$(COMPILER))),-static-libasan -static-libubsan -static-libtsan)
+
 # Every flavor and every clone compiles the same files again.  Paths are relative, so clones can share their objects.
 CCACHE ?= $(shell command -v ccache)
 export CCACHE_NOHASHDIR := 1
 
 # -I. and nothing but: an include names its ring.
-COMPILE = $(CCACHE) $(CC) -std=gnu11 -D_GNU_SOURCE= $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. -MMD -MP
-LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) -Wl,-z,relro -Wl,-z,now -Wl,--as-needed $(LDFLAGS)
+COMPILE = $(CCACHE) $(CC) $(LANGUAGE) -D_GNU_SOURCE= $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. --embed-dir=. -MMD -MP
+LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) $(RUNTIMES) -Wl,-z,relro -Wl,-z,now -Wl,--as-needed $(LDFLAGS)
 
 TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
 
@@ -185,9 +194,8 @@ $(PROGRAMS): $(B)/sources
 	$(call say,LINK,$@)
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
 
-# Texts that become part of the program.
-$(B)/obj/mesh/http/api/answer.o: mesh/http/assets/page.html mesh/http/assets/page.css mesh/http/assets/page.js mesh/http/assets/openapi.json
-$(B)/obj/node/pg/upgrade/pg_upgrade_program.o: node/pg/upgrade/pg_upgrade_server.sh
+# Unless it runs the preprocessor, ccache overlooks a change in a file that #embed names.
+$(call object,$(shell grep -rl --include='*.c' '^.embed ' mesh node witness)): export CCACHE_NODIRECT := 1
 
 # An archive is made anew each time, so that a source that went away leaves nothing behind in it.
 $(LIBCORE) $(LIBIO): $(B)/sources
@@ -206,8 +214,13 @@ $(B)/flags $(B)/sources: FORCE | libraries
 	@mkdir -p $(@D)
 	@printf '%s\n' '$(TEXT)' | cmp -s - $@ || printf '%s\n' '$(TEXT)' >$@
 
-.PHONY: FORCE libraries
-libraries:
+.PHONY: FORCE compiler libraries
+compiler:
+	@[ -n '$(COMPILER)' ] || { \
+	    echo 'make: ERROR:  GCC 16 or later is required' >&2; \
+	    echo "DETAIL:  \"$(CC) --version\" says: $$($(CC) --version 2>&1 | head -n 1)" >&2; \
+	    echo 'HINT:  Set CC, or install it with packaging/gcc.sh.' >&2; exit 1; }
+libraries: compiler
 	@$(PKG_CONFIG) --exists $(NEEDED) 2>/dev/null || { \
 	    echo 'make: ERROR:  a library or pkg-config itself is missing' >&2; \
 	    echo 'DETAIL:  Needed are $(NEEDED).' >&2; \
@@ -221,13 +234,13 @@ LIBRARY  = $(B)/pg$(firstword $(subst ., ,$(word 2,$(call ask_pg,--version))))/p
 PKGLIBDIR ?= $(call ask_pg,--pkglibdir)
 
 .PHONY: library install-library
-library: ## the commit library for the PostgreSQL of PG_CONFIG, in build/default/pgMAJOR/
+library: compiler ## the commit library for the PostgreSQL of PG_CONFIG, in build/default/pgMAJOR/
 	@[ -e '$(call ask_pg,--includedir-server)/postgres.h' ] || { \
 	    echo 'make: ERROR:  could not find the server headers of PostgreSQL with "$(PG_CONFIG)"' >&2; \
 	    echo 'HINT:  Install postgresql-server-dev-MAJOR or postgresqlMAJOR-devel, and set PG_CONFIG to its pg_config.' >&2; exit 1; }
 	$(call say,LINK,$(LIBRARY))
 	$(Q)mkdir -p $(dir $(LIBRARY))
-	$(Q)$(CC) -std=gnu11 $(CFLAGS) $(WARNINGS) $(HARDEN) $(CPPFLAGS) -D_GNU_SOURCE -fwrapv -fno-strict-aliasing -I. \
+	$(Q)$(CC) $(LANGUAGE) $(CFLAGS) $(WARNINGS) $(HARDEN) $(CPPFLAGS) -D_GNU_SOURCE -fwrapv -fno-strict-aliasing -I. \
 	    -isystem '$(call ask_pg,--includedir-server)' -idirafter '$(call ask_pg,--includedir)' \
 	    -fPIC -shared -Wl,-z,relro -Wl,-z,now $(LDFLAGS) -o $(LIBRARY) node/preload/pg_commit_hold.c
 
@@ -367,7 +380,7 @@ endif
 ifeq ($(HUNT),)
 fuzz: ## libFuzzer on every target, FUZZ_SECONDS each
 	$(Q)packaging/install-deps.sh fuzz
-	+$(Q)$(MAKE) --no-print-directory CC=$$(command -v clang-14 || echo clang) SAN=fuzzer,address,undefined WERROR=0 fuzz
+	+$(Q)$(MAKE) --no-print-directory CC=clang-22 SAN=fuzzer,address,undefined WERROR=0 fuzz
 else
 fuzz: $(FUZZ)
 	$(Q)tests/run/fuzz.sh hunt $(FUZZ_SECONDS) $(FUZZ)
@@ -397,7 +410,7 @@ vpath %.c tests/live/preload
 $(PRELOADED): $(B)/live/%.so: %.c $(B)/flags
 	$(call say,LINK,$@)
 	$(Q)mkdir -p $(@D)
-	$(Q)$(CC) -std=gnu11 $(CFLAGS) $(WARNINGS) -fPIC -shared -o $@ $<
+	$(Q)$(CC) $(LANGUAGE) $(CFLAGS) $(WARNINGS) -fPIC -shared -o $@ $<
 
 # ---- the load that the bench puts on a witness ----------------------------------------------------------------------------
 

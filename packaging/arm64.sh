@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # pgmesh for arm64, made and tried on another processor.
 #
-#   packaging/arm64.sh build [OUT]     the Debian packages, by Debian's cross-compiler       (default: build/arm64/deb)
+#   packaging/arm64.sh build [OUT]     the Debian packages                                   (default: build/arm64/deb)
 #   packaging/arm64.sh run COMMAND...  a command in the root where that is, e.g. `make unit`: this tree, built into build/arm64/
 #   packaging/arm64.sh programs        builds them there, with what starts each of them here, in build/arm64/here/
 #   packaging/arm64.sh root            makes the root alone
 #
 # The compiler and the libraries are in a Debian 12 of their own, below build/arm64/; this machine's packages stay as they are. QEMU's
-# user mode runs what was built. The kernel is told so (binfmt_misc) in a user namespace of the command's own, for which it takes
-# Linux 6.7; an older one cannot start such a program from within another, and `run` says so.
+# user mode runs both the compiler and what it builds. The kernel is told so (binfmt_misc) in a user namespace of the command's
+# own, for which it takes Linux 6.7; an older one cannot start such a program from within another, and `run` says so.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . packaging/root.sh
@@ -71,9 +71,10 @@ starters() {
 }
 
 case ${1:-} in build | run | inside | programs | root) ;; *) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
-[ "$(id -u)" -eq 0 ] || fail 'root privileges are required' 'The cross-compiler is installed into a chroot under build/arm64.' 'Run this command as root.'
+[ "$(id -u)" -eq 0 ] || fail 'root privileges are required' 'The compiler is installed into a chroot under build/arm64.' 'Run this command as root.'
 make_root "$root" bookworm --architectures=amd64,arm64 --include="$include" ||
     fail 'could not create the arm64 root file system' "$(why_no_root "$root")" "The whole log is in $root.log."
+packaging/gcc.sh "$root/opt/gcc-16" aarch64
 
 case $1 in
     run)

@@ -9,6 +9,7 @@
 # PGMESH_SKIP_DEPS=1 turns it off, for systems where the same things come from elsewhere.
 set -euo pipefail
 
+# Debian 12's gcc brings binutils, but is too old to build pgmesh. packaging/gcc.sh gets one that can.
 # A|B: what one release calls A another one calls B. Any that is installed will do; otherwise the first that apt knows.
 build=(gcc libc6-dev make pkg-config libpq-dev libssl-dev libzmq3-dev libczmq-dev libsodium-dev 'libmsgpack-dev|libmsgpack-c-dev' libjansson-dev
        libmicrohttpd-dev libgnutls28-dev libcurl4-gnutls-dev)
@@ -34,9 +35,9 @@ pgbackrest=(debhelper dpkg-dev gcc libbz2-dev liblz4-dev libpq-dev libssh2-1-dev
 # The image, and the machine that boots it.
 appliance=(busybox-static grub-common grub-pc-bin grub-efi-amd64-bin xorriso mtools zstd cpio kmod e2fsprogs
            qemu-system-x86 ovmf skopeo)
-fuzz=('clang-14|clang' 'libclang-rt-14-dev|libclang-rt-dev')
-format=(clang-format)
-lint=("${format[@]}" "${server[@]}" clang-tidy shellcheck pyflakes3 mypy git)
+fuzz=(clang-22 libclang-rt-22-dev)
+format=(clang-format-22)
+lint=("${format[@]}" "${server[@]}" clang-tidy-22 shellcheck pyflakes3 mypy git)
 # What the bench compares with.
 peers=(patroni serf python3-psycopg2 etcd-server etcd-client 'postgresql-15-repmgr|postgresql-17-repmgr|postgresql-18-repmgr')
 # The ordinary drivers of the benchmark. If node-postgres is missing, the benchmark gets it with npm.

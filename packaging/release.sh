@@ -51,7 +51,8 @@ build_packages() {
 
 list_packages() {
     awk -v OFS='\t' '{ print "portable packages", $1, $2, $3, $4 }' build/portable/root/usr/share/pgmesh/licenses/BUNDLED
-    dpkg-query -W -f 'build tools\t${Package}\t${Version}\t-\tDebian\n' "gcc-$(gcc -dumpversion)" binutils debhelper dpkg-dev rpm
+    printf 'build tools\tgcc\t%s\t-\t%s\n' "$(gcc -dumpfullversion)" "$(gcc --version | sed -n '1s/.*(\([^ )]*\).*/\1/p')"
+    dpkg-query -W -f 'build tools\t${Package}\t${Version}\t-\tDebian\n' binutils debhelper dpkg-dev rpm
     jq -r '["build tools", .name, "\(.version)-\(.build)", .license, "conda-forge"] | @tsv' build/portable/sdk/*/conda-meta/*.json
 }
 

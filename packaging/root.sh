@@ -17,6 +17,7 @@ why_no_root() { # folder
 }
 
 # Runs a command there, with the kernel, the processes and the cgroups of this machine: in_root FOLDER [NAME=VALUE...] COMMAND...
+# A compiler that packaging/gcc.sh has put into FOLDER/opt/gcc-16 takes precedence.
 # The root is mounted onto itself, for `ip netns` changes how the mount point / shares its mounts.
 in_root() {
     # shellcheck disable=SC2016
@@ -29,6 +30,6 @@ in_root() {
         mount --bind "$tree" "$root/usr/src/pgmesh"
         cp /etc/resolv.conf "$root/etc/resolv.conf" 2>/dev/null || :
         [ -s "$root/etc/hosts" ] || echo 127.0.0.1 localhost >"$root/etc/hosts"
-        exec chroot "$root" env -i -C /usr/src/pgmesh PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root TERM=dumb LC_ALL=C.UTF-8 \
-            CI="${CI:-}" http_proxy="${http_proxy:-}" https_proxy="${https_proxy:-}" "$@"' sh "$1" "$PWD" "${@:2}"
+        exec chroot "$root" env -i -C /usr/src/pgmesh PATH=/opt/gcc-16/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+            HOME=/root TERM=dumb LC_ALL=C.UTF-8 CI="${CI:-}" http_proxy="${http_proxy:-}" https_proxy="${https_proxy:-}" "$@"' sh "$1" "$PWD" "${@:2}"
 }

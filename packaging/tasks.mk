@@ -8,7 +8,7 @@ deb: ## Debian packages, in build/deb/
 	$(Q)packaging/deb/build.sh $(BUILDDIR)/deb
 
 ansible: ## the packages that the Ansible role needs, in build/deb/; also installs Ansible and the pgmesh command here
-	@echo 'Step 1 of 3: installing the compiler, the libraries and Ansible'
+	@echo 'Step 1 of 3: installing the build tools, the libraries and Ansible'
 	$(Q)packaging/install-deps.sh play
 	@echo 'Step 2 of 3: building the packages'
 	$(Q)FOR_PLAY=1 packaging/deb/build.sh $(BUILDDIR)/deb
@@ -27,7 +27,7 @@ rpm: ## rpm packages for EL 9 and 10, and a source rpm, in build/rpm/
 portable: rpm ## those, and packages for Ubuntu 22.04 and later in build/portable/deb/
 	$(Q)PORTABLE=1 packaging/deb/build.sh $(BUILDDIR)/portable/deb
 
-arm64: ## Debian packages for arm64, by the cross-compiler, in build/arm64/deb/
+arm64: ## Debian packages for arm64, in build/arm64/deb/
 	$(Q)packaging/install-deps.sh arm64
 	$(Q)packaging/arm64.sh build
 

@@ -11,14 +11,13 @@ const struct finding_row finding_rows[] = {FINDING_LIST(ROW){0}};
 /* A sum and a union of bits differ if a bit occurs twice. */
 #define SUM(code, bit, ...)   +(1ULL << (bit)) // NOLINT(bugprone-macro-parentheses)
 #define UNION(code, bit, ...) | 1ULL << (bit)
-_Static_assert((0 FINDING_LIST(SUM)) == (0 FINDING_LIST(UNION)), "two findings have the same bit");
+static_assert((0 FINDING_LIST(SUM)) == (0 FINDING_LIST(UNION)), "two findings have the same bit");
 
 /* A stopped server that is barred is not started for an election, so a bar whose test needs PostgreSQL would never end.
  * The first two of these are tested while it is stopped, and the others are evidence of damage. */
-_Static_assert(((0 FINDING_LIST(FINDING_IF_BARS)) & ~(0 FINDING_LIST(FINDING_IF_OF_RUN))) ==
-                   (PREFLIGHT_DISK_FULL | PREFLIGHT_FORBIDDEN | PREFLIGHT_CHECKSUM |
-                    PREFLIGHT_WAL_DISTRUSTED),
-               "a finding could bar a stopped server for good");
+static_assert(((0 FINDING_LIST(FINDING_IF_BARS)) & ~(0 FINDING_LIST(FINDING_IF_OF_RUN))) ==
+                  (PREFLIGHT_DISK_FULL | PREFLIGHT_FORBIDDEN | PREFLIGHT_CHECKSUM | PREFLIGHT_WAL_DISTRUSTED),
+              "a finding could bar a stopped server for good");
 
 const struct finding_row *finding_first(uint64_t findings)
 {

@@ -8,7 +8,6 @@
 #ifndef PGMESH_POLICY_GIVE_UP_H
 #define PGMESH_POLICY_GIVE_UP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum {

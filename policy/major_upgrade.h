@@ -7,7 +7,6 @@
 #ifndef PGMESH_POLICY_MAJOR_UPGRADE_H
 #define PGMESH_POLICY_MAJOR_UPGRADE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { RENEWALS_MAX = 16 };

@@ -5,7 +5,6 @@
 #ifndef PGMESH_POLICY_REGIONS_H
 #define PGMESH_POLICY_REGIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

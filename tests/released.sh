@@ -30,7 +30,9 @@ if [ ! -e "$tree/complete" ]; then
     rm -rf "$tree"
     mkdir "$tree"
     git archive "$commit" | tar -x -C "$tree"
-    env -u MAKEFLAGS -u BUILDDIR -u SAN -u CFLAGS make -C "$tree" -j "$(nproc)" all live-build >"$tree.log" 2>&1 ||
+    # Releases were written for compilers that had fewer warnings, and whose initializers cleared a whole union.
+    env -u MAKEFLAGS -u BUILDDIR -u SAN -u CFLAGS make -C "$tree" -j "$(nproc)" WERROR=0 CPPFLAGS=-fzero-init-padding-bits=unions \
+        all live-build >"$tree.log" 2>&1 ||
         fail "could not build ${commit:0:8}" "See \"$tree.log\"."
     touch "$tree/complete"
 fi

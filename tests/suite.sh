@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The live tests beside another PostgreSQL than this system's.
 #
-#   tests/suite.sh RELEASE [COMMAND...]   a release of Debian (trixie, forky) with its own compiler, libraries and PostgreSQL
+#   tests/suite.sh RELEASE [COMMAND...]   a release of Debian (trixie, forky) with its own libraries and PostgreSQL
 #   tests/suite.sh RELEASE --short        there, only the build, the demo, and one backup with a rebuild
 #   tests/suite.sh VERSION [COMMAND...]   a PostgreSQL of that major version (16) on this system (tests/postgresql.sh)
 #
@@ -47,6 +47,7 @@ packages_serve() {
 }
 
 release_suite() { # [command...]
+    local said
     mkdir -p "$builddir/suites"
     root=$(cd "$builddir/suites" && pwd)/$suite
     if ! command -v mmdebstrap >/dev/null; then
@@ -55,6 +56,10 @@ release_suite() { # [command...]
     fi
     if ! make_root "$root" "$suite" --include=ca-certificates; then
         skip "no root can be made: $(why_no_root "$root")"
+        return 1
+    fi
+    if [ "$suite" = trixie ] && ! said=$(packaging/gcc.sh "$root/opt/gcc-16" 2>&1); then
+        skip "its own compiler is too old, and $(sed -n 's/^gcc: ERROR: *//p' <<<"$said")"
         return 1
     fi
     inside() { in_root "$root" LIVE_REPEAT="$LIVE_REPEAT" BUILDDIR="build/$suite" PGMESH_BUILD="build/$suite/default" "$@"; }

@@ -4,8 +4,6 @@
 #ifndef PGMESH_WITNESS_SIGNALS_H
 #define PGMESH_WITNESS_SIGNALS_H
 
-#include <stdbool.h>
-
 #include "mesh/io/member/loop.h"
 
 /* Before any other thread is started: they are to inherit what is blocked. */

@@ -1,7 +1,6 @@
 /* answer.c: see answer.h. */
 #include "mesh/wire/answer.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

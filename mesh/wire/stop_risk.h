@@ -3,7 +3,6 @@
 #ifndef PGMESH_MESH_WIRE_STOP_RISK_H
 #define PGMESH_MESH_WIRE_STOP_RISK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The `why` of a command with which the operator accepts the risk. */

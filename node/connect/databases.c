@@ -27,7 +27,7 @@ static const char *keep_ip(const char *ip)
     static struct kept {
         struct kept *next;
         char ip[ADDRESS_IP_SIZE];
-    } * all;
+    } *all;
     struct kept *k = all;
     while (k && strcmp(k->ip, ip) != 0)
         k = k->next;

@@ -2,8 +2,6 @@
 #ifndef PGMESH_NODE_CONNECT_PG_SCRAM_H
 #define PGMESH_NODE_CONNECT_PG_SCRAM_H
 
-#include <stdbool.h>
-
 /* An empty password matches only an empty verifier.  A verifier of another kind than SCRAM-SHA-256 matches nothing. */
 bool pg_scram_matches(const char *verifier, const char *password);
 

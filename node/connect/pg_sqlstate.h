@@ -3,7 +3,6 @@
 #ifndef PGMESH_NODE_CONNECT_PG_SQLSTATE_H
 #define PGMESH_NODE_CONNECT_PG_SQLSTATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { PG_SQLSTATE_SIZE = 6 };

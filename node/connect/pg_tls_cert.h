@@ -3,7 +3,6 @@
 #ifndef PGMESH_NODE_CONNECT_PG_TLS_CERT_H
 #define PGMESH_NODE_CONNECT_PG_TLS_CERT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mesh/io/util/address.h"

@@ -197,7 +197,7 @@ static bool list_addresses(void (*each)(void *arg, const struct own *o), void *a
     struct request r = {.head = {.nlmsg_len = NLMSG_LENGTH(sizeof r.address),
                                  .nlmsg_type = RTM_GETADDR,
                                  .nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP}};
-    _Alignas(struct nlmsghdr) char text[DUMP_SIZE];
+    alignas(struct nlmsghdr) char text[DUMP_SIZE];
 
     int fd = open_netlink(NETLINK_ROUTE);
     bool going = fd >= 0 && send(fd, &r, r.head.nlmsg_len, 0) >= 0, whole = false;
@@ -371,7 +371,7 @@ void virtual_address_disconnect(const struct virtual_address *a)
         .about = {.sdiag_family = (uint8_t)a->family,
                   .sdiag_protocol = IPPROTO_TCP,
                   .idiag_states = 1 << TCP_ESTABLISHED | 1 << TCP_SYN_RECV | 1 << TCP_CLOSE_WAIT}};
-    _Alignas(struct nlmsghdr) char text[DUMP_SIZE];
+    alignas(struct nlmsghdr) char text[DUMP_SIZE];
 
     /* Connections are destroyed through a second socket, so that errors do not mix with the listing. */
     int fd = open_netlink(NETLINK_SOCK_DIAG), ends = open_netlink(NETLINK_SOCK_DIAG);

@@ -8,7 +8,6 @@
 #ifndef PGMESH_NODE_FENCE_VIRTUAL_ADDRESS_H
 #define PGMESH_NODE_FENCE_VIRTUAL_ADDRESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

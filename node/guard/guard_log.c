@@ -1,7 +1,6 @@
 #include "node/guard/guard_log.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>

@@ -7,7 +7,6 @@
 #define PGMESH_NODE_PG_PG_DATADIR_WATCH_H
 
 #include <pthread.h>
-#include <stdbool.h>
 
 struct hand;
 

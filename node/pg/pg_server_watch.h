@@ -5,8 +5,6 @@
 #ifndef PGMESH_NODE_PG_PG_SERVER_WATCH_H
 #define PGMESH_NODE_PG_PG_SERVER_WATCH_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Looks for a foreign server, and fences or stops it if necessary.  Returns true if there is one, in which case the next look

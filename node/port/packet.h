@@ -2,7 +2,6 @@
 #ifndef PGMESH_NODE_PORT_PACKET_H
 #define PGMESH_NODE_PORT_PACKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,7 @@ enum { CLOSING_ALERT_BYTES = 31 };
 
 /* The string's terminator ends the list of parameters. */
 static const char PING[] = "\0\0\0\x1a\0\3\0\0user\0pgmesh_ping\0";
-_Static_assert(sizeof PING == 0x1a, "the packet begins with its own length");
+static_assert(sizeof PING == 0x1a, "the packet begins with its own length");
 
 /* A ping can put a refused login into the server's log, so a session that its client has ended causes none. */
 void ping_note_end(struct connection *c)

@@ -7,7 +7,6 @@
 #define PGMESH_NODE_PORT_PROTOCOL_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -211,6 +211,7 @@ static bool begin_run(struct promote_program *p, uint64_t term)
     uint64_t count;
     if (p->has_thread)
         pthread_join(p->thread, NULL);
+    // NOLINTNEXTLINE(*.BlockInCriticalSection): The descriptor does not block.
     if (read(p->cancel, &count, sizeof count) < 0 && errno != EAGAIN) /* meant for the one before */
         return false;
     p->term = term;

@@ -22,7 +22,7 @@ License:        PostgreSQL
 URL:            https://www.postgresql.org/
 Source0:        pgmesh-%{version}.tar.gz
 
-BuildRequires:  gcc
+BuildRequires:  gcc >= 16
 BuildRequires:  make
 BuildRequires:  pkgconfig(jansson)
 BuildRequires:  pkgconfig(gnutls)

@@ -20,8 +20,8 @@
 #include <stdio.h>
 
 typedef int64_t ns_t;
-#define US(n) ((ns_t)(n)*1000)
-#define MS(n) ((ns_t)(n)*1000000)
+#define US(n) ((ns_t)(n) * 1000)
+#define MS(n) ((ns_t)(n) * 1000000)
 
 enum { SITES = 3, RELAYS = 30, TERMS = 8 };
 

@@ -61,6 +61,7 @@ void at(ns_t when, enum event_to to, uint32_t who, uint64_t connection, struct p
 {
     if (n_heap == room) {
         room = room ? 2 * room : 1 << 16;
+        // NOLINTNEXTLINE(bugprone-suspicious-realloc-usage): A failure ends the program.
         heap = realloc(heap, room * sizeof *heap);
         if (!heap)
             broken("out of memory");

@@ -62,6 +62,7 @@ read_dashboard() { on_laptop curl --noproxy '*' -fsS --cacert keys/ca.crt -H 'Ac
 # ---- chapters ----
 
 built() {
+    must 'the laptop has GCC 16' with_network packaging/gcc.sh "$scratch/laptop/root/opt/gcc-16"
     must 'make ansible prepares the laptop' in_laptop "$PGMESH_MACHINE_NETWORK" DEB_BUILD_OPTIONS="${DEB_BUILD_OPTIONS:-}" \
         make -C /root/pgmesh ansible | tee "$scratch/make.txt" | sed -u '/^\(not \)\?ok /!s/^/# /'
     expect 'it shows its progress' says make 'compiled 100 of'

@@ -19,11 +19,12 @@ declare -A UNIT=([db1]=pgmesh-node@db1 [db2]=pgmesh-node@db2 [wit1]=pgmesh-witne
 # shellcheck source=tests/packages/hosts.sh
 . tests/packages/hosts.sh
 
+# tests/released.sh gives the reason for the compiler's options.
 build_from_clone() { # commit, folder for the packages
     rm -rf "$work/clone"
     git clone --quiet --no-checkout "file://$PWD" "$work/clone" &&
         git -C "$work/clone" checkout --quiet --detach "$1" &&
-        "$work/clone/packaging/deb/build.sh" "$2" >/dev/null &&
+        WERROR=0 DEB_CFLAGS_APPEND=-fzero-init-padding-bits=unions "$work/clone/packaging/deb/build.sh" "$2" >/dev/null &&
         rm -rf "$work/clone"
 }
 packages_of() { on "$1" dpkg-query --show --showformat '${db:Status-Abbrev}${Package} ${Version}\n' 'pgmesh*' | sed -n 's/^ii //p'; }

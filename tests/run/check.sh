@@ -101,7 +101,7 @@ require_area() {
     exit 2
 }
 
-lint_changes() { needs lint clang-format clang-tidy shellcheck && stage lint 1500 "$make" lint FILES=--changed; }
+lint_changes() { needs lint clang-format-22 clang-tidy-22 shellcheck && stage lint 1500 "$make" lint FILES=--changed; }
 
 check_area() {
     local units
@@ -157,7 +157,7 @@ await_unit_tests() {
 # ---- make check-more -----------------------------------------------------------------------------------------------
 
 check_sources() {
-    if needs lint clang-format clang-tidy shellcheck; then
+    if needs lint clang-format-22 clang-tidy-22 shellcheck; then
         stage lint 1500 "$make" lint
         stage lint-self-test 120 tests/static/lint.sh --self-test
     fi
@@ -247,7 +247,7 @@ check_platforms() {
     local target
     install_dependencies test
     build_stage build 900 all live-build
-    needs lint clang-tidy && LINT_DEEP=1 stage lint-deep 2400 "$make" lint
+    needs lint clang-tidy-22 && LINT_DEEP=1 stage lint-deep 2400 "$make" lint
     root_stage packages 1200 "$make" packages-check # Debian 13 installs what this builds
     root_stage glibc-2.34 2400 tests/packages/test-portable.sh live
     stage debian-13 2400 tests/suite.sh trixie

@@ -49,7 +49,7 @@ lint: ## clang-format, clang-tidy and shellcheck on files that the released vers
 
 format: ## clang-format over the C sources that lint checks
 	$(Q)packaging/install-deps.sh format
-	$(Q)find policy mesh node witness tests -name '*.[ch]' | grep -vxFf tests/lint-exempt.txt | xargs -r clang-format -i
+	$(Q)find policy mesh node witness tests -name '*.[ch]' | grep -vxFf tests/lint-exempt.txt | xargs -r clang-format-22 -i
 
 model: ## model checker (spin): the protocol in a small scope, exhaustively; and each rule left out
 	$(Q)tests/model/run.sh

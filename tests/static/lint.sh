@@ -79,7 +79,7 @@ tidy() { # sources...
     done
     [ ${#left[@]} -gt 0 ] || return 0
     # shellcheck disable=SC2086
-    clang-tidy --quiet --header-filter="$JUDGED" "${left[@]}" -- $FLAGS -Xclang -analyzer-config -Xclang "max-nodes=$LINT_STEPS" &&
+    clang-tidy-22 --quiet --header-filter="$JUDGED" "${left[@]}" -- $FLAGS -Xclang -analyzer-config -Xclang "max-nodes=$LINT_STEPS" &&
         touch "${clean[@]}"
 }
 
@@ -113,23 +113,19 @@ lint() { # files...
     mapfile -d '' -t scripts < <([ $# -eq 0 ] || printf '%s\0' "$@" | pick_scripts)
 
     # Each version of clang-format breaks lines in its own way.
-    if command -v clang-format >/dev/null && [[ $(clang-format --version) != *' version 14.'* ]]; then
-        printf 'ok lint: clang-format # SKIP the sources are formatted with version 14, this is another one\n'
-    else
-        look clang-format 50 3 clang-format --dry-run -Werror "${sources[@]}" "${headers[@]}"
-    fi
+    look clang-format-22 50 3 clang-format-22 --dry-run -Werror "${sources[@]}" "${headers[@]}"
 
     # Of the headers that a source includes, only new ones are judged.
     printf -v headers '|%s' "${headers[@]//./\\.}"
-    export JUDGED="/(${headers#|})\$" FLAGS="-std=gnu11 -D_GNU_SOURCE= -I. -DPGMESH_VERSION=\"lint\" ${LINT_CFLAGS:-}"
+    export JUDGED="/(${headers#|})\$" FLAGS="-std=gnu23 -D_GNU_SOURCE= -I. --embed-dir=. -DPGMESH_VERSION=\"lint\" ${LINT_CFLAGS:-}"
     export LINT_CACHE=${LINT_CACHE:-${XDG_CACHE_HOME:-${HOME:-/tmp}/.cache}/pgmesh-lint}
     export LINT_STEPS=$((${LINT_DEEP:-0} ? 225000 : 15000))
     export -f tidy check_scripts
     SHELLCHECK="$(shellcheck --version 2>/dev/null || :) ${SHELLCHECK_OPTS:-}"
-    CLANG_TIDY=$(clang-tidy --version 2>/dev/null || :)
+    CLANG_TIDY=$(clang-tidy-22 --version 2>/dev/null || :)
     export SHELLCHECK CLANG_TIDY
     # shellcheck disable=SC2016
-    look clang-tidy 4 4 bash -c 'tidy "$@"' clang-tidy "${sources[@]}"
+    look clang-tidy-22 4 4 bash -c 'tidy "$@"' clang-tidy "${sources[@]}"
     for file in "${scripts[@]}"; do
         if [[ $file = tests/live/*/test_* && ${LINT_DEEP:-0} = 0 ]]; then alone+=("$file"); else followed+=("$file"); fi
     done
@@ -174,7 +170,7 @@ self_test() {
     printf '#define SIZE 1\nint new_size(void);\n' >new.h
     printf '#!/bin/sh\necho "$1"\n' >new
     printf 'SIZE: int = 1\n' >new.py
-    expect 'what is well written passes' 0 'clang-tidy, 1 files'
+    expect 'what is well written passes' 0 'clang-tidy-22, 1 files'
     for fault in 'clang-format|new.c|int  f( void );' 'clang-format|new.h|int  f( void );' \
         'clang-tidy|new.c|int f(const char *s);\nint f(const char *s)\n{\n    if (s)\n        ;\n    return 0;\n}' \
         'clang-tidy|new.h|static inline int g(const char *s)\n{\n    if (s)\n        ;\n    return 0;\n}' \
@@ -188,7 +184,7 @@ self_test() {
     mv old.c moved.c
     expect 'a moved file that is still listed under its old path is reported' 1 'old.c does not exist'
     sed -i 's/^old\.c$/moved.c/' "$exempt"
-    expect 'a moved file stays exempt under its new path' 0 'clang-tidy, 1 files'
+    expect 'a moved file stays exempt under its new path' 0 'clang-tidy-22, 1 files'
     rm -rf .git
     expect 'outside a Git checkout it is skipped' 0 '# SKIP'
 }

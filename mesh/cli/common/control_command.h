@@ -5,7 +5,6 @@
 #ifndef PGMESH_MESH_CLI_COMMON_CONTROL_COMMAND_H
 #define PGMESH_MESH_CLI_COMMON_CONTROL_COMMAND_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "mesh/core/state/core_types.h"

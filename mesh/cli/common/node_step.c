@@ -190,6 +190,7 @@ int node_step_serve(struct client *c, const char *member)
     *strchr(what, '\n') = '\0';
     node_check_find_program(path);
     if (watch_caller())
+        // NOLINTNEXTLINE(*.GenericTaint): No shell reads these arguments.
         execlp(path, path, "--config", s.file, "--upgrade", what, "--output", "json", (char *)NULL);
     return output_fail(&c->x->out, EXIT_REFUSED, text("could not run pgmesh-node: %s", strerror(errno)), NULL,
                        NULL);

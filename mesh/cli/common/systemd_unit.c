@@ -1,6 +1,5 @@
 #include "mesh/cli/common/systemd_unit.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "mesh/cli/common/output.h"

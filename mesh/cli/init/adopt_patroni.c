@@ -222,7 +222,7 @@ int adopt_patroni_list_dependents(const char *yaml, const char *settings,
 {
     int n = 0;
 
-    _Static_assert(sizeof dependents / sizeof *dependents <= ADOPT_PATRONI_NOTES_MAX, "too many notes");
+    static_assert(sizeof dependents / sizeof *dependents <= ADOPT_PATRONI_NOTES_MAX, "too many notes");
     for (const struct dependent *d = dependents; d < dependents + sizeof dependents / sizeof *d; d++) {
         bool applies = d->keys[0] == NULL;
 

@@ -2,8 +2,6 @@
 #ifndef PGMESH_MESH_CLI_INIT_ADOPT_PATRONI_H
 #define PGMESH_MESH_CLI_INIT_ADOPT_PATRONI_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/address.h"
 
 enum { ADOPT_PATRONI_ADDRESS_SIZE = 2 * ADDRESS_TEXT_SIZE, ADOPT_PATRONI_NOTES_MAX = 8 };

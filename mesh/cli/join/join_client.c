@@ -34,10 +34,10 @@ static int connect_to_ip(const struct address *at, const char *ip, long long unt
     bool good = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
                 setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &answer, sizeof answer) == 0 &&
                 connect(fd, (struct sockaddr *)&to, size) == 0;
-    int error = errno == EINPROGRESS ? ETIMEDOUT : errno; /* the former is what SO_SNDTIMEO makes of it */
-
     if (good)
         return fd;
+
+    int error = errno == EINPROGRESS ? ETIMEDOUT : errno; /* the former is what SO_SNDTIMEO makes of it */
     file_close(fd);
     errno = error;
     return -1;

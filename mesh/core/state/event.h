@@ -6,7 +6,6 @@
 #include "mesh/wire/answer.h"
 #include "mesh/core/state/event_table.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 
 #include "mesh/http/api/patroni.h"
 #include "mesh/io/system/json.h"
-#include "mesh/io/util/embed.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -27,10 +26,18 @@ void answer_stale(struct http *h, struct reply *out)
 
 /* ---- fixed texts ---------------------------------------------------------------------------------------------------- */
 
-EMBED(answer_page_text, "mesh/http/assets/page.html");
-EMBED(answer_style_text, "mesh/http/assets/page.css");
-EMBED(answer_script_text, "mesh/http/assets/page.js");
-EMBED(answer_openapi_text, "mesh/http/assets/openapi.json");
+static const char answer_page_text[] = {
+#embed "mesh/http/assets/page.html" suffix(, 0)
+};
+static const char answer_style_text[] = {
+#embed "mesh/http/assets/page.css" suffix(, 0)
+};
+static const char answer_script_text[] = {
+#embed "mesh/http/assets/page.js" suffix(, 0)
+};
+static const char answer_openapi_text[] = {
+#embed "mesh/http/assets/openapi.json" suffix(, 0)
+};
 
 void answer_openapi(struct http *h, const struct request *r, struct reply *out)
 {

@@ -4,8 +4,6 @@
 #ifndef PGMESH_MESH_IO_BACKUP_BACKUP_COMMAND_H
 #define PGMESH_MESH_IO_BACKUP_BACKUP_COMMAND_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/text.h"
 
 /* For the pgBackRest that a script runs on this host. */

@@ -5,7 +5,6 @@
 #define PGMESH_MESH_IO_CLIENT_CONTROL_CLIENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { CONTROL_ANSWER_MAX = 8 * 1024 * 1024 };

@@ -11,7 +11,6 @@
 #define PGMESH_MESH_IO_CLIENT_LOSS_REPORT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Whether events of that name belong to the report of the failover that their field "term" names. */
 bool loss_report_takes(const char *event);

@@ -7,7 +7,6 @@
 
 #include "mesh/io/util/problem.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct json_t;

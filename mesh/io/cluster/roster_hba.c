@@ -7,8 +7,7 @@
 #include "mesh/io/config/hba_rule.h"
 
 enum { HEADER_LENGTH = sizeof "01234567/1" - 1 };
-_Static_assert(HEADER_LENGTH + 1 + HBA_SHARED_RULE_MAX < CONFIG_PARAMETER_SIZE,
-               "every rule fits into a part");
+static_assert(HEADER_LENGTH + 1 + HBA_SHARED_RULE_MAX < CONFIG_PARAMETER_SIZE, "every rule fits into a part");
 
 static const char PREFIX[] = "pgmesh.hba_", LIST[] = "list:";
 

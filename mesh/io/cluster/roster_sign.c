@@ -7,8 +7,8 @@
 #include <string.h>
 
 static const char prefix[] = "pgmesh roster v1";
-_Static_assert(sizeof prefix + CLUSTER_ID_SIZE + 8 + ROSTER_LINE_SIZE <= ROSTER_SIGNED_MAX,
-               "room for all of it");
+static_assert(sizeof prefix + CLUSTER_ID_SIZE + 8 + ROSTER_LINE_SIZE <= ROSTER_SIGNED_MAX,
+              "room for all of it");
 
 const char *roster_find_words(const char *line)
 {

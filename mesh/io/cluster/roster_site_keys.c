@@ -201,7 +201,7 @@ void site_key_derive(uint8_t secret[static KEY_SIZE], uint8_t public[static KEY_
         uint8_t number[4];
         char site[NAME_SIZE];
     } from = {.domain = "pgmesh door v1"};
-    _Static_assert(sizeof from == 16 + SECRET_SIZE + 4 + NAME_SIZE, "no byte between them");
+    static_assert(sizeof from == 16 + SECRET_SIZE + 4 + NAME_SIZE, "no byte between them");
     memcpy(from.admin, admin->secret.b, SECRET_SIZE);
     for (int i = 0; i < 4; i++)
         from.number[i] = (uint8_t)(number >> (24 - 8 * i));

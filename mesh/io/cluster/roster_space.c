@@ -18,11 +18,11 @@ enum {
     /* New operators and parameters must leave this many bytes free, so that a lost server can be replaced. */
     SERVER_RESERVE = 1024
 };
-_Static_assert(sizeof ROSTER_HEADING + ORDINARY_MAX + (size_t)ROSTER_LINES_MAX * VERSION_DIGITS_MAX +
-                       (size_t)CLUSTER_ENTRIES_MAX * REVOCATION_MAX + (size_t)MEMBERS_MAX * RETIREMENT_MAX +
-                       (size_t)ROSTER_SNAPSHOTS_MAX * ROSTER_LINE_SIZE <=
-                   ROSTER_MAX,
-               "every member can be revoked in a full roster");
+static_assert(sizeof ROSTER_HEADING + ORDINARY_MAX + (size_t)ROSTER_LINES_MAX * VERSION_DIGITS_MAX +
+                      (size_t)CLUSTER_ENTRIES_MAX * REVOCATION_MAX + (size_t)MEMBERS_MAX * RETIREMENT_MAX +
+                      (size_t)ROSTER_SNAPSHOTS_MAX * ROSTER_LINE_SIZE <=
+                  ROSTER_MAX,
+              "every member can be revoked in a full roster");
 
 static bool is_reserved(enum roster_kind kind)
 {

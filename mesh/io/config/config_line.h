@@ -5,7 +5,6 @@
 #ifndef PGMESH_MESH_IO_CONFIG_CONFIG_LINE_H
 #define PGMESH_MESH_IO_CONFIG_CONFIG_LINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { CONFIG_LINE_NAME_SIZE = 80, CONFIG_LINE_VALUE_SIZE = 1024 };

@@ -3,8 +3,6 @@
 #ifndef PGMESH_MESH_IO_CONFIG_PARAMETER_SECRET_H
 #define PGMESH_MESH_IO_CONFIG_PARAMETER_SECRET_H
 
-#include <stdbool.h>
-
 bool parameter_secret_is_likely(const char *name, const char *value);
 
 #endif

@@ -14,7 +14,7 @@ enum {
     AT_COOKIE = AT_NUMBER + 8,
     AT_MESSAGE = AT_COOKIE + HOST_QUERY_COOKIE_SIZE
 };
-static const uint8_t role_magic[4] = "pgm?", news_magic[AT_SITE] = "pgmN";
+static const uint8_t role_magic[4] = {'p', 'g', 'm', '?'}, news_magic[AT_SITE] = {'p', 'g', 'm', 'N'};
 
 void host_query_put_role(uint8_t out[static HOST_QUERY_ROLE_SIZE], const struct cluster_id *cluster,
                          member_id member)

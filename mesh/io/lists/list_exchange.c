@@ -23,8 +23,8 @@ struct header {
     uint8_t hash[HASH_SIZE];
     uint32_t offset, length;
 };
-_Static_assert(sizeof(struct header) == 44 && sizeof(struct header) + PIECE_MAX <= FRAME_MAX,
-               "the header has no padding, and the transport carries a whole piece");
+static_assert(sizeof(struct header) == 44 && sizeof(struct header) + PIECE_MAX <= FRAME_MAX,
+              "the header has no padding, and the transport carries a whole piece");
 
 struct piece {
     uint8_t hash[HASH_SIZE];

@@ -11,7 +11,7 @@ static const char HEADING[] = "pgmh: the history of terms, in JSON, form 1\n";
 
 enum { HEADING_SIZE = sizeof HEADING - 1, INQUIRY_MS = 2000, REACHABLE_MS = 3000 };
 
-_Static_assert(HEADING_SIZE == 44, "the heading is as long as that of a piece of a list");
+static_assert(HEADING_SIZE == 44, "the heading is as long as that of a piece of a list");
 
 static void send_object(struct station *s, member_id to, const json_t *object, instant now)
 {

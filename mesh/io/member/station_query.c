@@ -32,7 +32,7 @@ struct query_server {
 struct asker {
     int socket;
     struct sockaddr_storage from;
-    _Alignas(struct cmsghdr) char asked_at[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+    alignas(struct cmsghdr) char asked_at[CMSG_SPACE(sizeof(struct in6_pktinfo))];
     struct msghdr header;
 };
 

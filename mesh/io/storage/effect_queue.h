@@ -13,7 +13,7 @@ struct queued_effect {
     struct queued_effect *next;
     bool is_sample; /* This is no effect.  It follows the effects of the sample that is in `bytes`. */
     struct effect effect;
-    _Alignas(struct pg_sample) uint8_t bytes[];
+    alignas(struct pg_sample) uint8_t bytes[];
 };
 
 /* All zero is an empty queue. */

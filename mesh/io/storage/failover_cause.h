@@ -9,7 +9,6 @@
 #define PGMESH_MESH_IO_STORAGE_FAILOVER_CAUSE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 /* Tells whether events of that name bear on a cause. */
 bool failover_cause_takes(const char *event);

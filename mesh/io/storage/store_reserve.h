@@ -6,8 +6,6 @@
 #ifndef PGMESH_MESH_IO_STORAGE_STORE_RESERVE_H
 #define PGMESH_MESH_IO_STORAGE_STORE_RESERVE_H
 
-#include <stdbool.h>
-
 /* Creates the reserve, or enlarges it as far as the free space allows. */
 void store_reserve_create(int state_fd);
 

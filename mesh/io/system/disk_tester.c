@@ -95,7 +95,7 @@ static void serve_orders(const struct disk_test *test)
         test->release();
 }
 
-static _Noreturn void run_child(const struct disk_test *test, int parent)
+[[noreturn]] static void run_child(const struct disk_test *test, int parent)
 {
     dup2(parent, PARENT_FD);
     dup2(lock_file >= 0 ? lock_file : parent, LOCK_FD);

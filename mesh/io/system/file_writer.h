@@ -6,7 +6,6 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_FILE_WRITER_H
 #define PGMESH_MESH_IO_SYSTEM_FILE_WRITER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Returns false to be called again.  Calls never overlap, so what only this function uses needs no lock. */

@@ -92,18 +92,18 @@ struct json_words {
 // clang-format on
 
 /* This key, and these words of "parameter" and "takeover", cannot be spelled as identifiers. */
-#define KEY_SIGNED                           "signed"
-#define WORD_IN_FORCE                        "in force"
-#define WORD_REFORMED                        "re-formed"
-#define WORD_RETURN                          "return"
+#define KEY_SIGNED              "signed"
+#define WORD_IN_FORCE           "in force"
+#define WORD_REFORMED           "re-formed"
+#define WORD_RETURN             "return"
 
 /* Each of these yields its last argument as a string literal. */
-#define WORD(set, word)                      _Generic(((struct json_words *)0)->set.word, default : #word)
-#define KEY(key)                             _Generic(((struct json_keys *)0)->key, default : #key)
-#define KEY_AS(T, key)                       _Generic(((struct json_keys *)0)->key, field_##T : #key, field_mixed : #key)
+#define WORD(set, word)         _Generic(((struct json_words *)0)->set.word, default: #word)
+#define KEY(key)                _Generic(((struct json_keys *)0)->key, default: #key)
+#define KEY_AS(T, key)          _Generic(((struct json_keys *)0)->key, field_##T: #key, field_mixed: #key)
 
-#define FIELD(object, key)                   json_object_get(object, KEY(key))
-#define FIELD_TEXT(object, key)              json_text(object, KEY_AS(text, key))
+#define FIELD(object, key)      json_object_get(object, KEY(key))
+#define FIELD_TEXT(object, key) json_text(object, KEY_AS(text, key))
 #define FIELD_NUMBER(object, key, otherwise) json_number(object, KEY_AS(number, key), otherwise)
 #define FIELD_FLAG(object, key)              json_flag(object, KEY_AS(flag, key))
 #define FIELD_IS(object, key, word)          (strcmp(FIELD_TEXT(object, key), word) == 0)

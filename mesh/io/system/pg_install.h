@@ -2,7 +2,6 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_PG_INSTALL_H
 #define PGMESH_MESH_IO_SYSTEM_PG_INSTALL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mesh/io/util/file.h"

@@ -5,7 +5,6 @@
 #define PGMESH_MESH_IO_SYSTEM_PG_SERVICES_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 enum { PG_SERVICES_MAX = 8 };
 

@@ -2,7 +2,6 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_PORT_OWNER_H
 #define PGMESH_MESH_IO_SYSTEM_PORT_OWNER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

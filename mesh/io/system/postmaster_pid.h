@@ -3,7 +3,6 @@
 #define PGMESH_MESH_IO_SYSTEM_POSTMASTER_PID_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

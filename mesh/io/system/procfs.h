@@ -2,7 +2,6 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_PROCFS_H
 #define PGMESH_MESH_IO_SYSTEM_PROCFS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

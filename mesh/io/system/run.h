@@ -6,7 +6,6 @@
 #ifndef PGMESH_MESH_IO_SYSTEM_RUN_H
 #define PGMESH_MESH_IO_SYSTEM_RUN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

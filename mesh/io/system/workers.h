@@ -7,7 +7,6 @@
 #define PGMESH_MESH_IO_SYSTEM_WORKERS_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 typedef void job_function(void *arg);

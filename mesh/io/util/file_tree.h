@@ -6,7 +6,6 @@
 #ifndef PGMESH_MESH_IO_UTIL_FILE_TREE_H
 #define PGMESH_MESH_IO_UTIL_FILE_TREE_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Accepts -1, and leaves errno unchanged, so that it can be called after a failure. */

@@ -7,9 +7,9 @@ enum { TEXT_RING = 16 };
 
 const char *tone_name(enum tone tone)
 {
-    static const char *const names[] = {
-        [TONE_PLAIN] = "plain", [TONE_STRONG] = "strong", [TONE_FAINT] = "faint",
-        [TONE_GOOD] = "good",   [TONE_WARN] = "warn",     [TONE_BAD] = "bad"};
+    static const char *const names[] = {[TONE_PLAIN] = "plain", [TONE_STRONG] = "strong",
+                                        [TONE_FAINT] = "faint", [TONE_GOOD] = "good",
+                                        [TONE_WARN] = "warn",   [TONE_BAD] = "bad"};
     return names[tone];
 }
 

@@ -7,7 +7,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <stdbool.h>
 
 struct listing {
     DIR *dir;

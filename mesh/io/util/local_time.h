@@ -2,7 +2,6 @@
 #ifndef PGMESH_MESH_IO_UTIL_LOCAL_TIME_H
 #define PGMESH_MESH_IO_UTIL_LOCAL_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mesh/io/util/problem.h"

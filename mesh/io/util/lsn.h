@@ -4,8 +4,6 @@
 
 #include "policy/base.h"
 
-#include <stdbool.h>
-
 /* The arguments for the format "%X/%X". */
 #define LSN_ARGS(lsn) (unsigned)((lsn) >> 32), (unsigned)(lsn)
 

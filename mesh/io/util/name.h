@@ -2,8 +2,6 @@
 #ifndef PGMESH_MESH_IO_UTIL_NAME_H
 #define PGMESH_MESH_IO_UTIL_NAME_H
 
-#include <stdbool.h>
-
 /* Whether the name matches [a-z][a-z0-9_-]* and is shorter than NAME_SIZE. */
 bool cluster_name_valid(const char *name);
 

@@ -3,7 +3,6 @@
 #ifndef PGMESH_MESH_IO_UTIL_TIMESTAMP_H
 #define PGMESH_MESH_IO_UTIL_TIMESTAMP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mesh/io/util/problem.h"

@@ -5,8 +5,6 @@
 #ifndef PGMESH_MESH_IO_UTIL_UNITS_H
 #define PGMESH_MESH_IO_UTIL_UNITS_H
 
-#include <stdbool.h>
-
 enum { QUANTITY_S = 1000, QUANTITY_MIN = 60000, QUANTITY_H = 3600000, QUANTITY_D = 86400000 };
 
 /* Milliseconds; -1: it is no span of time. */

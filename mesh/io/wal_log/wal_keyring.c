@@ -5,8 +5,8 @@
 #include <sodium.h>
 #include <string.h>
 
-_Static_assert(WAL_BOX_SIZE == KEY_SIZE + crypto_box_SEALBYTES, "a box holds one key");
-_Static_assert(WAL_KEYS_MAX * sizeof(struct wal_envelope) <= WAL_PAYLOAD_MAX, "a keyring fits in a message");
+static_assert(WAL_BOX_SIZE == KEY_SIZE + crypto_box_SEALBYTES, "a box holds one key");
+static_assert(WAL_KEYS_MAX * sizeof(struct wal_envelope) <= WAL_PAYLOAD_MAX, "a keyring fits in a message");
 
 struct statement {
     char purpose[24];

@@ -4,8 +4,6 @@
 
 #include "policy/instant.h"
 
-#include <stdbool.h>
-
 struct host;
 
 /* Handles the messages that have arrived.  Returns true if more may be waiting. */

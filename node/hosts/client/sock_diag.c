@@ -95,7 +95,7 @@ static void take_socket(struct diag_place *places, int n, const struct nlmsghdr 
 /* Until the kernel says that this was all. */
 static bool read_answer(int fd, struct diag_place *places, int n)
 {
-    _Alignas(struct nlmsghdr) char answer[ANSWER_SIZE];
+    alignas(struct nlmsghdr) char answer[ANSWER_SIZE];
     for (;;) {
         ssize_t got = recv(fd, answer, sizeof answer, 0);
         if (got < 0 && errno == EINTR)

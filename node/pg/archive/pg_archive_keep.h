@@ -9,7 +9,6 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_KEEP_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_KEEP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct hand;

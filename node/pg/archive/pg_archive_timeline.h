@@ -6,7 +6,6 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_TIMELINE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_ARCHIVE_TIMELINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct hand;

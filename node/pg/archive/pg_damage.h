@@ -4,8 +4,6 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_DAMAGE_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_DAMAGE_H
 
-#include <stdbool.h>
-
 bool pg_damage_in_fetch(const char *output);
 bool pg_damage_in_replay(const char *output);
 /* Examines one line from pg_verifybackup.  Tools add files and edit the configuration, which is no damage. */

@@ -6,8 +6,6 @@
 #ifndef PGMESH_NODE_PG_ARCHIVE_PG_SANDBOX_H
 #define PGMESH_NODE_PG_ARCHIVE_PG_SANDBOX_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/file.h"
 
 struct hand;

@@ -4,8 +4,6 @@
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_ACCESS_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_ACCESS_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Tells whether a member was revoked so recently that its rules or sessions may be left. */

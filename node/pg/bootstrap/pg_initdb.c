@@ -73,7 +73,7 @@ static void keep_wal_sizes(struct hand *h, const char *folder)
     FILE *f = hand_path(path, folder, "postgresql.conf") ? fopen(path, "r+e") : NULL;
     size_t n = f ? fread(text, 1, sizeof text - 1, f) : 0;
     text[n] = '\0';
-    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+    for (size_t i = 0; f && i < sizeof sizes / sizeof *sizes; i++) {
         const char *at = strstr(text, sizes[i][0]);
         if (at && fseek(f, at - text, SEEK_SET) == 0)
             fputs(sizes[i][1], f); /* Each replacement has the same length as the original. */

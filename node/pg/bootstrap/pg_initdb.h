@@ -2,8 +2,6 @@
 #ifndef PGMESH_NODE_PG_BOOTSTRAP_PG_INITDB_H
 #define PGMESH_NODE_PG_BOOTSTRAP_PG_INITDB_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/problem.h"
 
 struct hand;

@@ -102,8 +102,8 @@ unsigned pg_passwords_compare(const char *old_text, const char *new_text)
  * on all servers, and only they can read it.  It changes only with the data directory, and so with the postmaster. */
 static const char *read_secret(struct hand *h, struct problem *err)
 {
-    static _Thread_local struct pg_control control;
-    static _Thread_local pid_t known_for;
+    static thread_local struct pg_control control;
+    static thread_local pid_t known_for;
 
     if (known_for != 0 && known_for == h->postmaster)
         return control.nonce;

@@ -120,6 +120,7 @@ static bool write_file(struct relink *r, const char *path, uint64_t size, uint64
     while (ok && stored > 0) {
         size_t n = stored < sizeof bytes ? (size_t)stored : sizeof bytes;
         errno = ENODATA;
+        // NOLINTNEXTLINE(*.Stream): The caller has checked it.
         ok = fread(bytes, 1, n, r->bundle) == n && file_write_all(fd, bytes, n);
         stored -= n;
     }

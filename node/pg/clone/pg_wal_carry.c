@@ -24,7 +24,7 @@ static struct carry {
     struct held_segment {
         int fd;
         char name[WAL_NAME_SIZE];
-    } * held;
+    } *held;
     int n_lost, error;
 } carry;
 

@@ -6,8 +6,6 @@
 #ifndef PGMESH_NODE_PG_CLONE_PG_WALL_H
 #define PGMESH_NODE_PG_CLONE_PG_WALL_H
 
-#include <stdbool.h>
-
 struct pg_used;
 
 enum pg_wall_strength {

@@ -11,7 +11,7 @@
 #include "node/pg/state/hand_state.h"
 #include "node/pg/state/pg_recall.h"
 
-_Static_assert((int)DATA_PATH_SIZE == (int)PG_DIR_PATH, "the record must hold any path of a swap");
+static_assert((int)DATA_PATH_SIZE == (int)PG_DIR_PATH, "the record must hold any path of a swap");
 
 enum data_result pg_data_fail(struct data_run *run, const char *format, ...)
 {

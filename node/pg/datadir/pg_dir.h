@@ -21,8 +21,6 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_DIR_H
 #define PGMESH_NODE_PG_DATADIR_PG_DIR_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/file.h"
 #include "policy/base.h"
 

@@ -7,8 +7,6 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_LOCAL_FILES_H
 #define PGMESH_NODE_PG_DATADIR_PG_LOCAL_FILES_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Saves the host's files.  Returns false with errno on failure, and the data directory must then be left

@@ -6,8 +6,6 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_OWNER_H
 #define PGMESH_NODE_PG_DATADIR_PG_OWNER_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Creates the directory `path` if it is missing, and makes PostgreSQL's user its owner.  Refuses a symbolic link

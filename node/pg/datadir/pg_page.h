@@ -2,7 +2,6 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_PAGE_H
 #define PGMESH_NODE_PG_DATADIR_PG_PAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { PG_PAGE_SIZE = 8192 };

@@ -10,7 +10,6 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_REMOVE_H
 #define PGMESH_NODE_PG_DATADIR_PG_REMOVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -20,7 +20,7 @@ struct layout {
     char positions[105];
     char copied;
 };
-_Static_assert(offsetof(struct layout, copied) == 193, "as PostgreSQL 17 and 18 write it");
+static_assert(offsetof(struct layout, copied) == 193, "as PostgreSQL 17 and 18 write it");
 
 /* Tells whether a name in pg_replslot can be a slot.  "NAME.tmp" is one that is being created or dropped. */
 static bool is_name(const char *name)

@@ -12,8 +12,6 @@
 #ifndef PGMESH_NODE_PG_DATADIR_PG_STAMP_H
 #define PGMESH_NODE_PG_DATADIR_PG_STAMP_H
 
-#include <stdbool.h>
-
 #include "policy/base.h"
 
 #define PG_STAMP_FILE "pgmesh.stamp"

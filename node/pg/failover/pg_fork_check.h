@@ -6,8 +6,6 @@
 #ifndef PGMESH_NODE_PG_FAILOVER_PG_FORK_CHECK_H
 #define PGMESH_NODE_PG_FAILOVER_PG_FORK_CHECK_H
 
-#include <stdbool.h>
-
 #include "policy/base.h"
 
 struct hand;

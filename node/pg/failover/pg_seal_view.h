@@ -3,7 +3,6 @@
 #ifndef PGMESH_NODE_PG_FAILOVER_PG_SEAL_VIEW_H
 #define PGMESH_NODE_PG_FAILOVER_PG_SEAL_VIEW_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "policy/base.h"

@@ -8,8 +8,6 @@
 #ifndef PGMESH_NODE_PG_FOLLOW_PG_FOLLOW_H
 #define PGMESH_NODE_PG_FOLLOW_PG_FOLLOW_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Restores this module's state when the agent starts.  Call this before the data directory is reported to the consensus

@@ -94,11 +94,11 @@ static void describe_host(const struct hand *h, const PQconninfoOption *options,
  * name. */
 static bool is_closed(const char *message)
 {
+    const char *refused = strerror(ECONNREFUSED);
     int failures = 0, refusals = 0;
     for (const char *at = strstr(message, " failed: "); at; at = strstr(at + 1, " failed: ")) {
         failures++;
-        refusals +=
-            strncmp(at + strlen(" failed: "), strerror(ECONNREFUSED), strlen(strerror(ECONNREFUSED))) == 0;
+        refusals += strncmp(at + strlen(" failed: "), refused, strlen(refused)) == 0;
     }
     return failures > 0 && refusals == failures;
 }

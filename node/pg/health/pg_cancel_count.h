@@ -5,7 +5,6 @@
 #ifndef PGMESH_NODE_PG_HEALTH_PG_CANCEL_COUNT_H
 #define PGMESH_NODE_PG_HEALTH_PG_CANCEL_COUNT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

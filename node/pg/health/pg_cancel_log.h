@@ -5,7 +5,6 @@
 #ifndef PGMESH_NODE_PG_HEALTH_PG_CANCEL_LOG_H
 #define PGMESH_NODE_PG_HEALTH_PG_CANCEL_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -5,7 +5,6 @@
 #define PGMESH_NODE_PG_HEALTH_PG_DEFAULTS_H
 
 #include <libpq-fe.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "node/pg/server/pg_sessions.h"

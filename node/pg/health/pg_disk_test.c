@@ -95,8 +95,8 @@ static void test_disk(const struct disk_order *order, struct disk_answer *answer
         close_file();
 }
 
-static const struct disk_test TESTS[PG_WORK_DISKS] = {
-    [WAL] = {DISK_WAL, test_disk, close_file}, [DATA] = {DISK_DATA, test_disk, close_file}};
+static const struct disk_test TESTS[PG_WORK_DISKS] = {[WAL] = {DISK_WAL, test_disk, close_file},
+                                                      [DATA] = {DISK_DATA, test_disk, close_file}};
 
 /* ---- in the agent ---------------------------------------------------------------------------------------- */
 

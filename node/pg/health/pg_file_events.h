@@ -4,8 +4,6 @@
 #ifndef PGMESH_NODE_PG_HEALTH_PG_FILE_EVENTS_H
 #define PGMESH_NODE_PG_HEALTH_PG_FILE_EVENTS_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Starts to watch the data directory, and returns the descriptor, or -1 without inotify.  Call this whenever

@@ -40,7 +40,7 @@ struct progress {
 };
 
 struct scrub {
-    _Alignas(4096) uint32_t pages[CHUNK + 1][PAGE / 4]; /* The last one is for reading a page again. */
+    alignas(4096) uint32_t pages[CHUNK + 1][PAGE / 4]; /* The last one is for reading a page again. */
     struct hand *h;
     struct progress now, saved;
     instant saved_at;

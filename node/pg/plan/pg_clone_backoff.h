@@ -11,7 +11,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_CLONE_BACKOFF_H
 #define PGMESH_NODE_PG_PLAN_PG_CLONE_BACKOFF_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "policy/instant.h"

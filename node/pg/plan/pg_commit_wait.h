@@ -6,8 +6,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_COMMIT_WAIT_H
 #define PGMESH_NODE_PG_PLAN_PG_COMMIT_WAIT_H
 
-#include <stdbool.h>
-
 #include "policy/base.h"
 #include "policy/instant.h"
 

@@ -5,8 +5,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_EVIDENCE_H
 #define PGMESH_NODE_PG_PLAN_PG_EVIDENCE_H
 
-#include <stdbool.h>
-
 /* What the directory holds. */
 enum pg_holding {
     HOLDING_UNKNOWN,

@@ -5,8 +5,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_PARAMETER_VERDICT_H
 #define PGMESH_NODE_PG_PLAN_PG_PARAMETER_VERDICT_H
 
-#include <stdbool.h>
-
 #include "mesh/wire/parameter_result.h"
 
 enum pg_parameter_source {

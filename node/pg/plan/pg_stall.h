@@ -10,7 +10,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_STALL_H
 #define PGMESH_NODE_PG_PLAN_PG_STALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "policy/base.h"

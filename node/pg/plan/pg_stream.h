@@ -2,8 +2,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_STREAM_H
 #define PGMESH_NODE_PG_PLAN_PG_STREAM_H
 
-#include <stdbool.h>
-
 enum wal_match {
     WAL_UNANSWERED, /* The server did not answer, or is not yet the primary on the goal's timeline. */
     WAL_PREFIX,

@@ -5,7 +5,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_WAL_FRAMING_H
 #define PGMESH_NODE_PG_PLAN_PG_WAL_FRAMING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "policy/base.h"

@@ -5,7 +5,6 @@
 #ifndef PGMESH_NODE_PG_PLAN_PG_WORK_H
 #define PGMESH_NODE_PG_PLAN_PG_WORK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum { PG_WORK_DISKS = 2 }; /* the WAL's, and the data directory's */

@@ -6,7 +6,6 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_CONSISTENCY_H
 #define PGMESH_NODE_PG_REPLICATION_PG_CONSISTENCY_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "policy/base.h"

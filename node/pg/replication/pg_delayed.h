@@ -6,7 +6,6 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_DELAYED_H
 #define PGMESH_NODE_PG_REPLICATION_PG_DELAYED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct hand;

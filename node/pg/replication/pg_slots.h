@@ -11,8 +11,6 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SLOTS_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SLOTS_H
 
-#include <stdbool.h>
-
 #include "policy/base.h"
 
 struct hand;

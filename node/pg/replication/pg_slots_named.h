@@ -10,8 +10,6 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_SLOTS_NAMED_H
 #define PGMESH_NODE_PG_REPLICATION_PG_SLOTS_NAMED_H
 
-#include <stdbool.h>
-
 #include "mesh/io/config/config.h"
 #include "policy/instant.h"
 #include <libpq-fe.h>

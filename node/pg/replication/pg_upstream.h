@@ -3,8 +3,6 @@
 #ifndef PGMESH_NODE_PG_REPLICATION_PG_UPSTREAM_H
 #define PGMESH_NODE_PG_REPLICATION_PG_UPSTREAM_H
 
-#include <stdbool.h>
-
 struct hand;
 struct hand_member;
 

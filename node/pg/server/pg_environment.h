@@ -10,7 +10,6 @@
 #ifndef PGMESH_NODE_PG_SERVER_PG_ENVIRONMENT_H
 #define PGMESH_NODE_PG_SERVER_PG_ENVIRONMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum { PG_ENVIRONMENT_MAX = 512, PG_ENVIRONMENT_TEXT = 2048 };

@@ -6,8 +6,6 @@
 #ifndef PGMESH_NODE_PG_SERVER_PG_EXIT_H
 #define PGMESH_NODE_PG_SERVER_PG_EXIT_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Call this repeatedly while a server runs. */

@@ -8,8 +8,6 @@
 #ifndef PGMESH_NODE_PG_SERVER_PG_LOCK_WAIT_H
 #define PGMESH_NODE_PG_SERVER_PG_LOCK_WAIT_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Finds a wait for a lock on a catalog, whose OIDs are below 16384, without reading any table.  It is run

@@ -2,7 +2,6 @@
 #ifndef PGMESH_NODE_PG_SERVER_PG_LOG_H
 #define PGMESH_NODE_PG_SERVER_PG_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct hand;

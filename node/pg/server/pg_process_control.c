@@ -12,7 +12,7 @@
 
 static const char *value_of(const char *text, const char *key)
 {
-    static _Thread_local char value[128];
+    static thread_local char value[128];
     const char *at = strstr(text, key);
     value[0] = '\0';
     if (!at)
@@ -49,7 +49,7 @@ bool pg_process_control(struct hand *h, struct pg_control *out, struct problem *
 bool pg_process_control_of(struct hand *h, const char *data_dir, struct pg_control *out, struct problem *err)
 {
     static const char *const plain[] = {"LC_ALL=C", "TZ=UTC0", NULL};
-    static _Thread_local struct pg_run run;
+    static thread_local struct pg_run run;
     run = (struct pg_run){.program = "pg_controldata",
                           .args = {data_dir, NULL},
                           .environment = plain,

@@ -6,7 +6,6 @@
 #ifndef PGMESH_NODE_PG_SERVER_PG_WAL_STATUS_H
 #define PGMESH_NODE_PG_SERVER_PG_WAL_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

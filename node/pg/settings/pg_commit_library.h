@@ -4,8 +4,6 @@
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_COMMIT_LIBRARY_H
 #define PGMESH_NODE_PG_SETTINGS_PG_COMMIT_LIBRARY_H
 
-#include <stdbool.h>
-
 struct hand;
 
 /* Sets h->preload, the shared_preload_libraries option for the next pg_process_start().  The configuration files

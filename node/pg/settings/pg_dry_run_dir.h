@@ -5,8 +5,6 @@
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_DRY_RUN_DIR_H
 #define PGMESH_NODE_PG_SETTINGS_PG_DRY_RUN_DIR_H
 
-#include <stdbool.h>
-
 struct hand;
 
 struct pg_trial_folder {

@@ -12,8 +12,8 @@
 
 enum { ASK_MS = 5000, AGAIN_MS = 10000 };
 
-_Static_assert(PARAMETERS_MAX <= PARAMETER_GROUPS_MAX * PARAMETER_GROUP_STATES,
-               "a heartbeat has room for the state of every parameter");
+static_assert(PARAMETERS_MAX <= PARAMETER_GROUPS_MAX * PARAMETER_GROUP_STATES,
+              "a heartbeat has room for the state of every parameter");
 
 /* Returns the last entry for each name.  The first statement brings pending_restart up to date in our session.
  *

@@ -163,11 +163,11 @@ static void copy_parameter(struct parameters *to, const struct parameters *from,
         memmove(&to->of[at + 1], &to->of[at], behind);
         to->n++;
         there = true;
-    } else if (!new &&there) {
+    } else if (!new && there) {
         memmove(&to->of[at], &to->of[at + 1], behind);
         to->n--;
     }
-    if (new &&there)
+    if (new && there)
         to->of[at] = *new;
 }
 

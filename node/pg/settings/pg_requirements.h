@@ -3,8 +3,6 @@
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_REQUIREMENTS_H
 #define PGMESH_NODE_PG_SETTINGS_PG_REQUIREMENTS_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/problem.h"
 
 struct hand;

@@ -34,8 +34,8 @@ static bool read_control(struct hand *h, struct least *out)
 /* A primary's limits change only with a restart, so pg_controldata runs once for each postmaster. */
 static bool read_running_primary(struct hand *h, struct least *out)
 {
-    static _Thread_local struct least limits;
-    static _Thread_local pid_t known_for;
+    static thread_local struct least limits;
+    static thread_local pid_t known_for;
     pid_t primary = hand_phase_now(h) == PG_PRIMARY ? h->postmaster : 0;
 
     if (primary != known_for)

@@ -3,8 +3,6 @@
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_TLS_CHECK_H
 #define PGMESH_NODE_PG_SETTINGS_PG_TLS_CHECK_H
 
-#include <stdbool.h>
-
 struct hand;
 struct pg_run;
 struct problem;

@@ -3,7 +3,6 @@
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_TLS_WATCH_H
 #define PGMESH_NODE_PG_SETTINGS_PG_TLS_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "mesh/io/util/file.h"

@@ -7,7 +7,6 @@
 #ifndef PGMESH_NODE_PG_STATE_PG_DRIFT_H
 #define PGMESH_NODE_PG_STATE_PG_DRIFT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef PGMESH_NODE_PG_STATE_PG_HBA_GATE_H
 #define PGMESH_NODE_PG_STATE_PG_HBA_GATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "mesh/io/config/hba_rule.h"

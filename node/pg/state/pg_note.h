@@ -2,7 +2,6 @@
 #ifndef PGMESH_NODE_PG_STATE_PG_NOTE_H
 #define PGMESH_NODE_PG_STATE_PG_NOTE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Makes `text` the file's durable contents, or removes the file if `text` is NULL.  Returns false with errno. */

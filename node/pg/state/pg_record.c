@@ -123,7 +123,7 @@ static enum pg_record_status parse_record(const char *text, struct data_record *
         errno = ENOTSUP;
         return RECORD_UNREADABLE;
     }
-#define GET_NUMBER(field) r->field = (__typeof__(r->field))get_number(text, #field);
+#define GET_NUMBER(field) r->field = (typeof(r->field))get_number(text, #field);
 #define GET_TEXT(field)   get_text(r->field, text, #field);
     NUMBERS(GET_NUMBER)
     TEXTS(GET_TEXT)

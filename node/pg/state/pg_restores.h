@@ -13,7 +13,6 @@
 #ifndef PGMESH_NODE_PG_STATE_PG_RESTORES_H
 #define PGMESH_NODE_PG_STATE_PG_RESTORES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PG_RESTORES_FILE "pgmesh.restores"

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "mesh/io/system/pg_install.h"
-#include "mesh/io/util/embed.h"
 #include "mesh/io/util/text.h"
 #include "node/pg/datadir/pg_slot_file.h"
 #include "node/pg/server/pg_process.h"
@@ -206,7 +205,9 @@ bool pg_upgrade_analyze(struct hand *h, struct problem *err)
 
 enum { EXIT_DUMP = 10, EXIT_RESTORE = 11 };
 
-EMBED(pg_upgrade_server_script, "node/pg/upgrade/pg_upgrade_server.sh");
+static const char pg_upgrade_server_script[] = {
+#embed "node/pg/upgrade/pg_upgrade_server.sh" suffix(, 0)
+};
 
 /* Runs the script's task `name`, which logs to `name`.log in t->work.  `more` is NULL, or an array of two further
  * arguments.  Returns the script's exit status, and sets `why` unless that is 0. */

@@ -2,8 +2,6 @@
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_PROGRAM_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_PROGRAM_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/file.h"
 #include "mesh/io/util/problem.h"
 #include "node/pg/server/pg_run.h"

@@ -2,8 +2,6 @@
 #ifndef PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_SPACE_H
 #define PGMESH_NODE_PG_UPGRADE_PG_UPGRADE_SPACE_H
 
-#include <stdbool.h>
-
 #include "mesh/io/util/problem.h"
 
 struct json_t;

@@ -7,7 +7,6 @@
 #ifndef PGMESH_NODE_PG_WAL_PG_DIVERGED_H
 #define PGMESH_NODE_PG_WAL_PG_DIVERGED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -31,8 +31,8 @@ enum {
     READ_FLAGS = O_RDONLY | O_CLOEXEC | O_NONBLOCK
 };
 
-_Static_assert(sizeof(struct wal_page_header) == LONG_HEADER, "the layout of a page header");
-_Static_assert(sizeof(struct wal_header) == WAL_RECORD_HEADER, "the layout of a record header");
+static_assert(sizeof(struct wal_page_header) == LONG_HEADER, "the layout of a page header");
+static_assert(sizeof(struct wal_header) == WAL_RECORD_HEADER, "the layout of a record header");
 
 /* ---- pages ---- */
 

@@ -6,7 +6,6 @@
 #ifndef PGMESH_NODE_PG_WAL_PG_WAL_READER_H
 #define PGMESH_NODE_PG_WAL_PG_WAL_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -103,6 +103,7 @@ static void read_with_damage(const uint8_t *data, size_t n)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
     keys_begin();
+    // NOLINTNEXTLINE(*.EnumCastOutOfRange): Nothing is logged at that level.
     log_open("fuzz_ring", CONFIG_LOG_ERROR + 1, CONFIG_LOG_TEXT);
     parse_as_client(data, n);
 

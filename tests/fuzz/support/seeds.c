@@ -1,7 +1,7 @@
 /* Writes the corpora of fuzz_frame, fuzz_wire, fuzz_hosts and fuzz_durable anew.  To be run from the repository's root after a
  * schema has changed:
  *
- *     cc -std=gnu11 -I. -o build/seeds tests/fuzz/support/seeds.c mesh/wire/frame.c mesh/wire/sign.c mesh/wire*.c -lsodium && build/seeds
+ *     cc -std=gnu23 -I. -o build/seeds tests/fuzz/support/seeds.c mesh/wire/frame.c mesh/wire/sign.c mesh/wire*.c -lsodium && build/seeds
  *
  * Few and small on purpose: of each kind one small value, one ordinary, and the largest where it is no giant; of what
  * must be refused, the bombs that other readers of the format fell for. */

@@ -10,7 +10,7 @@ int crypto_pwhash(unsigned char *const out, unsigned long long outlen, const cha
                   unsigned long long passwdlen, const unsigned char *const salt, unsigned long long opslimit,
                   size_t memlimit, int alg)
 {
-    __typeof__(crypto_pwhash) *real = (__typeof__(real))dlsym(RTLD_NEXT, "crypto_pwhash");
+    typeof(crypto_pwhash) *real = (typeof(real))dlsym(RTLD_NEXT, "crypto_pwhash");
     /* The result still depends on both costs, so a file in which one was changed does not open. */
     return real(out, outlen, passwd, passwdlen, salt, opslimit, crypto_pwhash_MEMLIMIT_MIN + memlimit / 1024,
                 alg);

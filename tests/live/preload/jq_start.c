@@ -7,7 +7,6 @@
 #define _GNU_SOURCE
 #include <ctype.h>
 #include <dlfcn.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

@@ -6,7 +6,6 @@
 #undef _FILE_OFFSET_BITS
 #define _GNU_SOURCE
 #include <dlfcn.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { EVENTS_PER_TURN = 512 };
@@ -49,6 +48,7 @@ typedef void *call(void *, void *, void *, void *);
     }
 
 WATCH(open, a)
+// NOLINTNEXTLINE(bugprone-reserved-identifier)
 WATCH(__open_2, a)
 WATCH(openat, b)
 WATCH(statvfs, a)

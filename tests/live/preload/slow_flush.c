@@ -3,7 +3,6 @@
  * Loaded by LD_PRELOAD.  Each fdatasync() of a WAL segment first sleeps for the milliseconds that the file named by
  * SLOW_FLUSH holds.  Without that file, nothing is delayed. */
 #define _GNU_SOURCE
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,8 +2,6 @@
 #ifndef PGMESH_TESTS_SIM_WITNESS_SINGLE_FAULT_H
 #define PGMESH_TESTS_SIM_WITNESS_SINGLE_FAULT_H
 
-#include <stdbool.h>
-
 struct layout;
 struct world;
 

@@ -4,7 +4,6 @@
 #ifndef PGMESH_TESTS_UNIT_SUPPORT_EMULATION_H
 #define PGMESH_TESTS_UNIT_SUPPORT_EMULATION_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 

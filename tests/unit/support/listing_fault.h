@@ -5,7 +5,6 @@
 #include <dirent.h>
 #include <dlfcn.h>
 #include <errno.h>
-#include <stdbool.h>
 
 static int listing_fault_in; /* The call with this number, counted from 1, fails.  0 means none. */
 

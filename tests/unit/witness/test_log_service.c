@@ -103,7 +103,7 @@ static void set_up(void)
     scratch_open();
     cluster_base_make(&base);
     for (size_t i = 0; i < sizeof wal; i++)
-        wal[i] = (uint8_t) "secret row "[i % PERIOD];
+        wal[i] = (uint8_t)"secret row "[i % PERIOD];
 
     strcpy(order.ring.path, scratch_path("log"));
     strcpy(order.ring.stamp_path, scratch_path("stamp"));

@@ -18,7 +18,7 @@ static void shell(const char *command)
 {
     char line[1200];
     snprintf(line, sizeof line, "cd '%s' && { %s; } >/dev/null 2>&1", scratch, command);
-    ck_assert_msg(system(line) == 0, "%s", command); // NOLINT(cert-env33-c): fixed words
+    ck_assert_msg(system(line) == 0, "%s", command); // NOLINT(*-command-processor): fixed words
 }
 
 #define NEW "openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "

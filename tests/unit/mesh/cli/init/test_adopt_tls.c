@@ -34,7 +34,7 @@ START_TEST(the_servers_that_it_does_not_match_are_named)
         text("cd '%s' && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
              " -subj /CN=db1 -addext 'subjectAltName=%s' -keyout key -out server.crt 2>/dev/null",
              scratch, rows[_i].names);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): fixed words
+    ck_assert_int_eq(system(command), 0); // NOLINT(*-command-processor): fixed words
     const char *note = adopt_tls_note(&plan, &plan.members[0], scratch, rows[_i].ssl, rows[_i].cert);
     ck_assert_msg(rows[_i].note == NULL ? note == NULL : note != NULL && strstr(note, rows[_i].note) != NULL,
                   "%s", note != NULL ? note : "no note");

@@ -52,7 +52,7 @@ static void install(const char *folder, const char *version)
              "cd '%s' && mkdir -p %s && cd %s && install /dev/null postgres && "
              "printf '%%8180s pg_controldata (PostgreSQL) %s' '' >pg_controldata",
              scratch, folder, folder, version);
-    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c): the test is the only input */
+    ck_assert_int_eq(system(command), 0); /* NOLINT(*-command-processor): the test is the only input */
 }
 
 static const struct folder_row {

@@ -52,7 +52,8 @@ static int run_shell(void *unused, struct pg_run *run)
     ck_assert_int_eq(chdir(run->folder), 0);
     setenv("COMMAND", run->args[1], 1);
 
-    FILE *shell = popen("LC_ALL=C sh -c \"$COMMAND\" 2>&1", "r"); // NOLINT(cert-env33-c)
+    FILE *shell = popen("LC_ALL=C sh -c \"$COMMAND\" 2>&1", "r"); // NOLINT(*-command-processor)
+    ck_assert_ptr_nonnull(shell);
     run->n_output = fread(run->output, 1, sizeof run->output - 1, shell);
     return WEXITSTATUS(pclose(shell));
 }

@@ -41,7 +41,7 @@ static int run_shell(const char *commands)
 {
     char line[2048];
     snprintf(line, sizeof line, "set -e; cd '%s'; %s", scratch_path("."), commands);
-    return system(line); /* NOLINT(cert-env33-c): the rows below are the only input */
+    return system(line); /* NOLINT(*-command-processor): the rows below are the only input */
 }
 
 #define V15 "PG_15_202209061"

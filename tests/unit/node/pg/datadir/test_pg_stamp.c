@@ -16,7 +16,7 @@ static void run_shell(const char *commands)
 {
     char line[1024];
     snprintf(line, sizeof line, "set -e; cd '%s'; %s", scratch_path("."), commands);
-    ck_assert_int_eq(system(line), 0); /* NOLINT(cert-env33-c): the rows below are the only input */
+    ck_assert_int_eq(system(line), 0); /* NOLINT(*-command-processor): the rows below are the only input */
 }
 
 static void set_up(void)

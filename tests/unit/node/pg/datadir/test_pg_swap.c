@@ -36,7 +36,7 @@ static void count_step(void)
     if (steps_left < 0 || steps_left-- > 0)
         return;
     while (power_fails && n_pending-- > 0)
-        rename_really(pending[n_pending].to, pending[n_pending].from);
+        (void)rename_really(pending[n_pending].to, pending[n_pending].from);
     _exit(CUT);
 }
 
@@ -89,7 +89,7 @@ static int run_shell(const char *commands)
 {
     char line[1024];
     snprintf(line, sizeof line, "set -e; cd '%s'; %s", scratch_path("."), commands);
-    return system(line); /* NOLINT(cert-env33-c): this file's own text is the only input */
+    return system(line); /* NOLINT(*-command-processor): this file's own text is the only input */
 }
 
 static const char *const FILES[] = {"PG_VERSION", "one", "two"};

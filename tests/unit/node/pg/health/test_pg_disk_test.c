@@ -18,7 +18,7 @@
 static struct {
     _Atomic bool is_stalled;
     _Atomic int error, flush_ms, flushes, fd;
-} * disk;
+} *disk;
 
 /* This takes the place of the C library's function. */
 int fdatasync(int fildes)

@@ -41,7 +41,7 @@ END_TEST
 
 #define LINE(severity, message) "2026-01-01 10:00:00.000 UTC [17] " severity ":  " message "\n"
 #define CHECKSUM                "incorrect resource manager data checksum in record at 0/3000F28"
-#define NO_SLOT                 "could not start WAL streaming: ERROR:  replication slot \"pgmesh_2\" does not exist"
+#define NO_SLOT "could not start WAL streaming: ERROR:  replication slot \"pgmesh_2\" does not exist"
 #define ATTEMPT \
     LINE("LOG", "started streaming WAL from primary at 0/3000000 on timeline 1") \
     LINE("LOG", CHECKSUM) LINE("FATAL", "terminating walreceiver process due to administrator command")

@@ -7,17 +7,10 @@ enum { WINDOW_MS = 250, KB = 1024 };
 
 /* What a disk did during the window. */
 #define QUICK(operations_, writes_, kb) \
-    { \
-        .operations = (operations_), .writes = (writes_), .bytes = UINT64_C(kb) * KB, .tests = 1 \
-    }
-#define READING(n, backlog) \
-    { \
-        .operations = (n), .reads = (n), .is_tested = true, .is_backlogged = (backlog) \
-    }
+    {.operations = (operations_), .writes = (writes_), .bytes = UINT64_C(kb) * KB, .tests = 1}
+#define READING(n, backlog) {.operations = (n), .reads = (n), .is_tested = true, .is_backlogged = (backlog)}
 #define STUCK(operations_, writes_, kb) \
-    { \
-        .operations = (operations_), .writes = (writes_), .bytes = UINT64_C(kb) * KB, .is_tested = true \
-    }
+    {.operations = (operations_), .writes = (writes_), .bytes = UINT64_C(kb) * KB, .is_tested = true}
 
 static const struct row {
     const char *name;

@@ -21,7 +21,7 @@ static bool run_shell(const char *commands)
     char line[2048];
 
     snprintf(line, sizeof line, "set -e; cd '%s'; %s", scratch, commands);
-    return system(line) == 0; /* NOLINT(cert-env33-c): the rows below are the only input */
+    return system(line) == 0; /* NOLINT(*-command-processor): the rows below are the only input */
 }
 
 static void set_up(void)

@@ -34,7 +34,7 @@ START_TEST(for_all_addresses)
         "cd '%s' && openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 10 -subj /CN=x "
         "-addext subjectAltName=%s -keyout a.key -out a.crt 2>/dev/null",
         scratch, row->names);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): fixed words
+    ck_assert_int_eq(system(command), 0); // NOLINT(*-command-processor): fixed words
     config_default(&config);
     strcpy(config.member, "db1");
     config.pg_tls = CONFIG_TLS_VERIFY;
@@ -83,7 +83,7 @@ START_TEST(the_first_end_counts)
         " openssl req $new -subj /CN=db1 -keyout a.key |"
         " openssl x509 -req -CA old.crt -CAkey ca.key -set_serial 1 -days 100 -out a.crt && cat %s >ca.crt",
         scratch, row->authorities);
-    ck_assert_int_eq(system(command), 0); // NOLINT(cert-env33-c): fixed words
+    ck_assert_int_eq(system(command), 0); // NOLINT(*-command-processor): fixed words
     config_default(&config);
     config.pg_tls = CONFIG_TLS_VERIFY;
     snprintf(config.data_dir, sizeof config.data_dir, "%s", scratch);
