@@ -6,18 +6,18 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . tests/isolate.sh
-schema=@grafana/schema@11.6.1
 folder=${PGMESH_BUILD:-build}/grafana
 [ $# -gt 0 ] || set -- packaging/grafana/*.json
 command -v npm >/dev/null || { echo 'ok dashboards # SKIP there is no npm'; exit 0; }
 mkdir -p "$folder"
-if [ ! -d "$folder/node_modules/@grafana/schema" ]; then
+if [ ! -d "$folder/node_modules/@grafana/schema" ] || ! cmp -s tests/http/package.json "$folder/package.json"; then
+    cp tests/http/package.json "$folder/"
     # Its own limits are for one request each; a registry that answers slowly would hold the tests up.
-    with_network timeout -k 5 90 npm install --prefix "$folder" --silent --no-audit --no-fund --fetch-retries=0 --fetch-timeout=20000 "$schema" typescript@5 \
+    with_network timeout -k 5 90 npm install --prefix "$folder" --silent --no-audit --no-fund --fetch-retries=0 --fetch-timeout=20000 --engine-strict \
         >"$folder/npm.log" 2>&1 </dev/null || {
         [ $? != 124 ] || why=' within 90 s'
         rm -rf "$folder/node_modules"
-        echo "ok dashboards # SKIP npm cannot install @grafana/schema here${why:-}"
+        echo "ok dashboards # SKIP npm cannot install what tests/http/package.json requires${why:-}"
         exit 0
     }
 fi
@@ -27,12 +27,12 @@ for file in "$@"; do
     name=${file##*/}
     {
         cat <<'TYPES'
-import type { Dashboard, Panel, FieldConfigSource, FieldConfig } from './node_modules/@grafana/schema/dist/esm/raw/dashboard/x/dashboard_types.gen';
-import type { Options as Stat } from './node_modules/@grafana/schema/dist/esm/raw/composable/stat/panelcfg/x/StatPanelCfg_types.gen';
-import type { Options as BarGauge } from './node_modules/@grafana/schema/dist/esm/raw/composable/bargauge/panelcfg/x/BarGaugePanelCfg_types.gen';
-import type { Options as Series, FieldConfig as SeriesField } from './node_modules/@grafana/schema/dist/esm/raw/composable/timeseries/panelcfg/x/TimeSeriesPanelCfg_types.gen';
-import type { Options as States, FieldConfig as StatesField } from './node_modules/@grafana/schema/dist/esm/raw/composable/statetimeline/panelcfg/x/StateTimelinePanelCfg_types.gen';
-import type { AnnotationQuery, DataSourceRef } from './node_modules/@grafana/schema/dist/esm/raw/dashboard/x/dashboard_types.gen';
+import type { Dashboard, Panel, FieldConfigSource, FieldConfig } from './node_modules/@grafana/schema/dist/types/raw/dashboard/x/types.gen';
+import type { Options as Stat } from './node_modules/@grafana/schema/dist/types/raw/composable/stat/panelcfg/x/types.gen';
+import type { Options as BarGauge } from './node_modules/@grafana/schema/dist/types/raw/composable/bargauge/panelcfg/x/types.gen';
+import type { Options as Series, FieldConfig as SeriesField } from './node_modules/@grafana/schema/dist/types/raw/composable/timeseries/panelcfg/x/types.gen';
+import type { Options as States, FieldConfig as StatesField } from './node_modules/@grafana/schema/dist/types/raw/composable/statetimeline/panelcfg/x/types.gen';
+import type { AnnotationQuery, DataSourceRef } from './node_modules/@grafana/schema/dist/types/raw/dashboard/x/types.gen';
 // What the data source of Prometheus adds of its own; the package leaves it open.
 type PrometheusDataQuery = { refId: string; expr: string; legendFormat?: string; instant?: boolean; range?: boolean; format?: 'time_series' | 'table' | 'heatmap'; datasource: DataSourceRef };
 type Annotation = AnnotationQuery & { expr: string; titleFormat: string };

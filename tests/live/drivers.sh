@@ -40,7 +40,8 @@ prepare_driver() { # driver
     case $1 in
         psycopg) /usr/bin/python3 -c 'import psycopg, psycopg_pool' ;;
         hikari) [ "$DRIVER_BUILD/WithHikari.class" -nt "$sources/WithHikari.java" ] || javac -cp "$DRIVER_JARS" -d "$DRIVER_BUILD" "$sources/WithHikari.java" ;;
-        node-pg) node -e 'require("pg")' 2>/dev/null || with_network npm install --silent --no-save --prefix "$DRIVER_BUILD" pg@8 ;;
+        node-pg) node -e 'require("pg")' 2>/dev/null ||
+            { cp "$sources/package.json" "$DRIVER_BUILD/" && with_network npm install --loglevel=error --engine-strict --prefix "$DRIVER_BUILD"; } ;;
         pgx) [ "$DRIVER_BUILD/with_pgx" -nt "$sources/with_pgx.go" ] ||
             GO111MODULE=off GOPATH=/usr/share/gocode GOCACHE=$DRIVER_BUILD/go go build -o "$DRIVER_BUILD/with_pgx" "$sources/with_pgx.go" ;;
         *) false ;;
