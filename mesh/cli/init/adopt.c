@@ -191,7 +191,8 @@ static bool take_parameter(struct reading *r, const struct pgconf_setting *s, st
     if (is_left_out(s->name) || (goes_with_data(r, s->file) && !changes))
         return true;
     if (minimal) { /* behind the data directory's own postgresql.conf */
-        fputs("wal_level = 'replica'\n", r->lines); // NOLINT(*.Stream): The caller has checked it.
+        // NOLINTNEXTLINE(*.Stream): The caller has checked it.
+        fputs("wal_level = 'replica'\n", r->lines);
         return true;
     }
 
