@@ -129,7 +129,7 @@ export CCACHE_NOHASHDIR := 1
 
 # -I. and nothing but: an include names its ring.
 COMPILE = $(CCACHE) $(CC) $(LANGUAGE) -D_GNU_SOURCE= $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. --embed-dir=. -MMD -MP
-LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) $(RUNTIMES) -Wl,-z,relro -Wl,-z,now -Wl,--as-needed $(LDFLAGS)
+LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) $(RUNTIMES) -Wl,-z,relro -Wl,-z,now -Wl,--build-id -Wl,--as-needed $(LDFLAGS)
 
 TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
 
@@ -242,7 +242,7 @@ library: compiler ## the commit library for the PostgreSQL of PG_CONFIG, in buil
 	$(Q)mkdir -p $(dir $(LIBRARY))
 	$(Q)$(CC) $(LANGUAGE) $(CFLAGS) $(WARNINGS) $(HARDEN) $(CPPFLAGS) -D_GNU_SOURCE -fwrapv -fno-strict-aliasing -I. \
 	    -isystem '$(call ask_pg,--includedir-server)' -idirafter '$(call ask_pg,--includedir)' \
-	    -fPIC -shared -Wl,-z,relro -Wl,-z,now $(LDFLAGS) -o $(LIBRARY) node/preload/pg_commit_hold.c
+	    -fPIC -shared -Wl,-z,relro -Wl,-z,now -Wl,--build-id $(LDFLAGS) -o $(LIBRARY) node/preload/pg_commit_hold.c
 
 # A running server has the old file mapped. install(1) unlinks it instead of overwriting it.
 install-library: library ## the same, into that PostgreSQL's library directory below DESTDIR
