@@ -418,8 +418,8 @@ static bool judge_preflight(struct hand *h, const PGresult *r, bool is_primary)
     is_news |= note_finding(h, PREFLIGHT_SLOT_WAL, pg_conn_text(r, 0, "slot")[0] != '\0');
     is_news |= note_finding(h, PREFLIGHT_RESTART, pg_conn_text(r, 0, "restart_for")[0] != '\0');
 
-    /* A seal empties restore_command, which says nothing about the operator's setting. */
-    if (pg_conn_bool(r, 0, "slow") || !pg_conn_bool(r, 0, "detached"))
+    /* A seal empties restore_command until just after a promotion, which says nothing about the operator's setting. */
+    if (pg_conn_bool(r, 0, "slow") || !pg_conn_bool(r, 0, "sealed"))
         is_news |= note_finding(h, PREFLIGHT_RESTORE_SLOW, pg_conn_bool(r, 0, "slow"));
 
     is_news |= note_finding(h, PREFLIGHT_SLOW_DISK, is_primary && h->sample.flush_us > SLOW_FLUSH_US);

@@ -6,6 +6,7 @@
 #include "node/pg/health/pg_defaults.h"
 #include "node/pg/server/pg_lock_wait.h"
 #include "node/pg/server/pg_sessions.h"
+#include "node/pg/state/pg_config.h"
 #include "node/pg/state/pg_drift.h"
 
 /* Without this right the columns of these views are NULL, as if no standby streamed. */
@@ -87,7 +88,8 @@ static const char PREPARE_SQL[] =
     " CASE WHEN pg_is_in_recovery() THEN pg_get_wal_replay_pause_state() <> 'not paused' END AS paused,"
     " current_setting('recovery_min_apply_delay') <> '0' AS delayed,"
     " current_setting('recovery_end_command') <> '' OR current_setting('restore_command') <> '' AS slow,"
-    " pg_is_in_recovery() AND current_setting('primary_conninfo') = '' AS detached,"
+    " current_setting('primary_conninfo') = ''"
+    "  AND current_setting('wal_retrieve_retry_interval') <> '" PG_CONFIG_RETRY_UNSEALED "' AS sealed,"
     " current_setting('wal_log_hints') = 'off' AND current_setting('data_checksums') = 'off' AS no_rewind,"
     " (SELECT string_agg(name, ', ' ORDER BY name) FROM pg_settings WHERE pending_restart) AS restart_for,"
     " CASE current_setting('ssl') WHEN 'on' THEN current_setting('ssl_cert_file') END AS cert,"

@@ -467,7 +467,7 @@ size_t pg_config_text(char *out, size_t size, const struct config *c, member_id 
         put_plain_log(&t);
     if (s->keeps_certificate)
         block_tls_reload(&t);
-    put_setting(&t, "wal_retrieve_retry_interval", !s->sealed ? "100ms" : s->slow ? "1s" : "5ms");
+    put_setting(&t, "wal_retrieve_retry_interval", !s->sealed ? PG_CONFIG_RETRY_UNSEALED : s->slow ? "1s" : "5ms");
     if (s->sealed)
         put_setting(&t, "restore_command", "");
     const struct config_parameter *restore = find_parameter(c, s, "restore_command");

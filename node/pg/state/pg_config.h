@@ -35,6 +35,9 @@ enum { PG_CONNINFO_SIZE = 5 * FILE_PATH_SIZE };
 #define PG_CONFIG_INLINED_HEADING "# PostgreSQL refuses"
 #define PG_CONFIG_OWN_HEADING     "# pgmesh's own\n"
 
+/* A seal replaces this value of wal_retrieve_retry_interval, so a session can see whether its settings are still in force. */
+#define PG_CONFIG_RETRY_UNSEALED "100ms"
+
 #define PG_NOBODY     "pgmesh_nobody"
 #define PG_CONFIG_PEM "pgmesh_tls.pem" /* in the data directory: a self-signed certificate and its key */
 /* This invalid value of TLS settings keeps a reload from loading a refused certificate. */
