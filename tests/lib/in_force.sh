@@ -51,7 +51,8 @@ SELECT 'parameter ' || name || ' ' || CASE
         ELSE current_setting(name) END
     FROM pg_settings s WHERE source <> 'client'
 UNION ALL SELECT 'parameter ' || name || ' ' || setting FROM entries WHERE age = 1 AND lower(name) NOT IN (SELECT lower(name) FROM pg_settings)
-UNION ALL SELECT 'commits wait ' || (current_setting('synchronous_standby_names') <> '')
+UNION ALL SELECT 'commits wait ' || CASE WHEN pg_is_in_recovery() THEN 'on a standby ' ELSE '' END ||
+    (current_setting('synchronous_standby_names') <> '')
 UNION ALL SELECT concat_ws(' ', 'role', rolname, rolsuper, rolinherit, rolcreaterole, rolcreatedb, rolcanlogin, rolreplication, rolconnlimit,
     rolvaliduntil, rolbypassrls, ARRAY(SELECT unnest(rolconfig) ORDER BY 1),
     ARRAY(SELECT roleid::regrole::text FROM pg_auth_members WHERE member = r.oid ORDER BY 1))
@@ -83,14 +84,18 @@ show_passwords() { # address, file
 }
 
 show() { # node.conf, address, password files...
-    local options sockets file
+    local options durability waits=true sockets file
     options=$(ask_options "$1")
     echo "$options"
-    show_durability
+    durability=$(show_durability)
+    echo "$durability"
     [[ $(read_option data_dir) == /* ]] || return 0
 
+    # A standby must name a synchronous standby in every mode, and then counts like a primary of that mode.
+    ! grep -qx 'durability durability:async' <<<"$durability" || waits=false
     sockets=$(read_option socket_dir)
-    run_psql -h "${sockets%%,*}" -U postgres -d postgres -c "$FACTS_SQL" -c "$RULES_SQL"
+    run_psql -h "${sockets%%,*}" -U postgres -d postgres -c "$FACTS_SQL" -c "$RULES_SQL" |
+        sed "s/^commits wait on a standby true$/commits wait $waits/"
     for file in "${@:3}"; do show_passwords "$2" "$file"; done
 }
 
