@@ -131,6 +131,13 @@ judge_physical() {
 
 # ---- calm --------------------------------------------------------------------------------------------------------------
 
+has_skipped_timeline() {
+    is_true "$P" "SELECT count(*) < $TIMELINE_SQL - 1 FROM
+        regexp_matches(pg_read_file('pg_wal/' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '.history'), '^[0-9]', 'gn')"
+}
+cannot_read_archive() {
+    is_true "$P" "SELECT current_setting('restore_command') = '' AND current_setting('archive_command') NOT LIKE '%pgbackrest%'"
+}
 # Some findings are true of a repaired cluster. Each is excused only while PostgreSQL or the disk confirms it.
 is_true_of_cluster() { # finding
     case $1 in
@@ -138,6 +145,7 @@ is_true_of_cluster() { # finding
         *async* | *'does not wait for a standby'*) is_true "$P" "SELECT current_setting('synchronous_standby_names') = ''" ;;
         *logical*slot*) is_true "$P" "SELECT count(*) > 0 FROM pg_replication_slots s WHERE slot_type = 'logical' AND
             NOT coalesce((to_jsonb(s)->>'failover')::bool, false)" ;;
+        *'lack a timeline history file'*) has_skipped_timeline && cannot_read_archive ;;
         *) return 1 ;;
     esac
 }
