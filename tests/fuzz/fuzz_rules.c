@@ -1,5 +1,6 @@
 /* The packets in which members exchange a long list of pg_hba rules.  The input is a series of packets, each after
  * two bytes with its length.  The member is fetching RULES, and must store nothing else under their hash. */
+#include "mesh/core/state/core_state.h"
 #include "mesh/io/crypto/keys.h"
 #include "mesh/io/lists/list_exchange.h"
 #include "mesh/io/util/clock.h"
@@ -10,6 +11,7 @@
 
 static const char RULES[] = "host all all all scram-sha-256\n";
 static struct folder folder;
+static struct core core;
 
 /* This takes the place of the transport, and sends nothing. */
 void transport_send(struct transport *t, member_id to, const uint8_t *bytes, size_t n, instant now)
@@ -24,7 +26,7 @@ static void hear_packet(struct list_exchange *x, const uint8_t *data, size_t n)
     uint8_t *copy = malloc(n ? n : 1);
     assert(copy);
     const struct packet p = {.from = 2, .bytes = memcpy(copy, data, n), .len = n};
-    const struct list_member member = {.folder = &folder};
+    const struct list_member member = {.folder = &folder, .core = &core};
     struct list_task task = {0};
     if (list_exchange_is_packet(&p))
         list_exchange_hear(x, &member, &p, &task, clock_now());
