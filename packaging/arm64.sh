@@ -7,8 +7,8 @@
 #   packaging/arm64.sh root            makes the root alone
 #
 # The compiler and the libraries are in a Debian 12 of their own, below build/arm64/; this machine's packages stay as they are. QEMU's
-# user mode runs both the compiler and what it builds. The kernel is told so (binfmt_misc) in a user namespace of the command's
-# own, for which it takes Linux 6.7; an older one cannot start such a program from within another, and `run` says so.
+# user mode runs both the compiler and what it builds. `run` registers QEMU with binfmt_misc in a user namespace of its own,
+# which needs Linux 6.7. On an older kernel, one arm64 program cannot start another, and `run` says so.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . packaging/root.sh

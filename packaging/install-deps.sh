@@ -9,7 +9,7 @@
 # PGMESH_SKIP_DEPS=1 turns it off, for systems where the same things come from elsewhere.
 set -euo pipefail
 
-# Debian 12's gcc brings binutils, but is too old to build pgmesh. packaging/gcc.sh gets one that can.
+# The gcc of Debian 12 and 13 brings binutils, but is too old to build pgmesh. packaging/gcc.sh installs GCC 16.
 # A|B: what one release calls A another one calls B. Any that is installed will do; otherwise the first that apt knows.
 build=(gcc libc6-dev make pkg-config libpq-dev libssl-dev libzmq3-dev libczmq-dev libsodium-dev 'libmsgpack-dev|libmsgpack-c-dev' libjansson-dev
        libmicrohttpd-dev libgnutls28-dev libcurl4-gnutls-dev)
