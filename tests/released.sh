@@ -31,8 +31,8 @@ if [ ! -e "$tree/complete" ]; then
     mkdir "$tree"
     git archive "$commit" | tar -x -C "$tree"
     # Releases were written for compilers that had fewer warnings, and whose initializers cleared a whole union.
-    env -u MAKEFLAGS -u BUILDDIR -u SAN -u CFLAGS make -C "$tree" -j "$(nproc)" WERROR=0 CPPFLAGS=-fzero-init-padding-bits=unions \
-        all live-build >"$tree.log" 2>&1 ||
+    env -u MAKEFLAGS -u BUILDDIR -u SAN -u CFLAGS make -C "$tree" -j "$(nproc)" WERROR=0 CFLAGS=-O2 \
+        CPPFLAGS=-fzero-init-padding-bits=unions all live-build >"$tree.log" 2>&1 ||
         fail "could not build ${commit:0:8}" "See \"$tree.log\"."
     touch "$tree/complete"
 fi

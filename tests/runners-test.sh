@@ -83,15 +83,6 @@ for said in 'not ok x: every acknowledged row is there' 'not ok x: there are nev
     plant 1 "$said"
     counted '0 passed, 1 failed' "never retried: ${said##*: }" "${live[@]}"
 done
-plant 1 'not ok x: too slow'
-LIVE_DEADLINE=$((EPOCHSECONDS + 100)) counted '0 passed, 0 failed, 1 skipped' 'a test that might miss the deadline' "${live[@]}"
-expect 'it is not started' [ ! -s "$work/runs" ]
-expect 'it is listed' ends_with 'no time was left for these live tests (x)'
-plant 2 'not ok x: too slow'
-LIVE_DEADLINE=$((EPOCHSECONDS + 1000)) counted '0 passed, 1 failed' 'a test that fits before the deadline' "${live[@]}"
-plant 1 'not ok x: too slow'
-cp "$work/tree/tests/live/area"/test_{x,y}.sh
-LIVE_DEADLINE=$((EPOCHSECONDS + 290)) counted '1 passed, 0 failed, 1 skipped' 'time is kept for a retry' "${live[@]}" x y
 
 plant_script() { printf '#!/bin/sh\n%s\n' "$1" >"$work/tree/tests/live/area/test_x.sh"; } # commands
 plant_script :
@@ -117,8 +108,9 @@ for name in {a..l}; do cp "$work/tree/tests/live/area"/test_{z,"$name"}.sh; done
 echo '# DIVIDED' >>"$work/tree/tests/live/area/test_a.sh"
 for share in {17..26}; do "${live[2]}" --share "$share"; done | sed -n 's/^# took .*test_\(.\)\.sh$/\1/p' | sort | tr -d '\n' >"$work/end"
 expect 'ten shares run each deep test once, and a divided one in each' [ "$(<"$work/end")" = aaaaaaaaaabcdefghijklz ]
-sed -i '$a # LIMIT: 5000' "$work/tree/tests/live/area"/test_{a,b}.sh
-LIVE_DEADLINE=$((EPOCHSECONDS + 1000)) counted '2 passed, 0 failed, 1 skipped' 'only a divided test fits a long limit in' "${live[@]}" --share 1
+echo 'test_b.sh 20' >>"$work/tree/tests/live/durations.txt"
+LIVE_JOBS=1 counted '5 passed, 0 failed' 'the regular tests with a share' "${live[@]}" --rest --share 2
+expect 'they form one queue' order_is 'a d y b x'
 counted '0 passed, 1 failed' 'an unknown area' "${live[@]}" --area other
 counted '0 passed, 1 failed' 'a set without a test' "${live[@]}" --core
 

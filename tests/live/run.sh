@@ -7,6 +7,7 @@
 #     tests/live/run.sh --area AREA  those in tests/live/AREA
 #     tests/live/run.sh --deep       the tests that say `# DEEP`, which like those with `# ONLY WHEN NAMED` are not regular
 #     tests/live/run.sh --share N    a tenth of the deep tests; any ten consecutive numbers cover them all
+#     tests/live/run.sh --rest --share N     both sets, in one queue
 #     tests/live/run.sh NAME...      test_copies.sh, or every test with `copies` in its name, one after another
 #
 # With --released as the first argument, the tests run on the programs of the last release, or with --released=COMMIT on
@@ -16,8 +17,6 @@
 # LIVE_TIMEOUT     seconds of an idle machine for each test; by default what its line `# LIMIT: N` says, or 150
 # LIVE_RETRY=1     a test that fails is run once more alone, and is listed as FLAKY if it then passes;
 #                  a failure that concerns rows or two primaries is never retried
-# LIVE_DEADLINE    with LIVE_RETRY=1, a time as `date +%s` prints it; a test is reported as skipped
-#                  if its limit, and those of the tests that wait for their retry, would reach beyond that time
 # PGMESH_LIVE_TMP  where the files lie; by default /dev/shm if it has room, and /tmp for a test that says `# DISK`
 #
 # Logs of a test that failed are kept in build/default/live-logs/.
@@ -67,14 +66,6 @@ run_test() { # file
     return "$status"
 }
 
-has_time_for() { # file
-    local needed
-    needed=$(limit_of "$1")
-    [ -z "${LIVE_SHARE:-}" ] || ! grep -qx '# DIVIDED' "$1" || needed=$((needed / 10))
-    needed=$({ echo "$needed"; cat "$held/retries"; } | paste -sd +)
-    [ -z "${LIVE_DEADLINE:-}" ] || [ $((EPOCHSECONDS + needed)) -le "$LIVE_DEADLINE" ]
-}
-
 # A test has passed only if it says so. Another program's output may stand before a failure in its line.
 run_judged() { # file, file for its output
     local status=0
@@ -88,15 +79,8 @@ run_judged() { # file, file for its output
 try_first() { # file
     local output=$held/${1##*/} status=0
     ! print_passed "${1##*/}" || return 0
-    if ! has_time_for "$1"; then
-        echo "ok $(name_of "$1") # SKIP no time was left for these live tests"
-        return
-    fi
     run_judged "$1" "$output" || status=1
-    if [ "$status" != 0 ] && ! grep -qE "$NEVER_RETRIED" "$output"; then
-        limit_of "$1" >>"$held/retries"
-        return 0
-    fi
+    [ "$status" = 0 ] || grep -qE "$NEVER_RETRIED" "$output" || return 0
     [ "$status" != 0 ] || keep_passed "${1##*/}" "$output"
     cat "$output"
     rm "$output"
@@ -147,14 +131,21 @@ duration_of() { # file
 choose_set() { # set, files...
     local test
     for test in "${@:2}"; do
-        [[ " $(sets_of "$test") " != *" $1 "* ]] || echo "$(duration_of "$test") $test"
-    done | sort -k 1,1nr -k 2 | cut -d ' ' -f 2
+        [[ " $(sets_of "$test") " != *" $1 "* ]] || echo "$test"
+    done
+}
+
+sort_longest_first() { # files on stdin
+    local test
+    while read -r test; do echo "$(duration_of "$test") $test"; done | sort -k 1,1nr -k 2 | cut -d ' ' -f 2
 }
 
 # A test that says `# DIVIDED` is too long for one share. It runs in each, and takes its own tenth with take_share.
-choose_share() { # files...
-    grep -lx '# DIVIDED' "$@"
-    grep -Lx '# DIVIDED' "$@" | take_share
+choose_share() {
+    local deep
+    mapfile -t deep < <(choose_set deep tests/live/*/test_*.sh | sort_longest_first)
+    grep -lx '# DIVIDED' "${deep[@]}"
+    grep -Lx '# DIVIDED' "${deep[@]}" | take_share
 }
 
 # The clients, checkers and fault injectors stay those of this tree, because the tests are written for them.
@@ -177,20 +168,22 @@ fi
 chosen=()
 jobs=${LIVE_JOBS:-$(default_jobs)}
 case ${1:---all} in
-    --all | --core | --long | --rest | --deep)
+    --all | --core | --long | --rest | --deep | --share)
         set=${1:---all}
-        mapfile -t chosen < <(choose_set "${set#--}" tests/live/*/test_*.sh)
-        ;;
-    --share)
-        [[ ${2:-} =~ ^[0-9]+$ ]] || { echo 'not ok live: --share needs a number'; exit 1; }
-        export LIVE_SHARE=$((10#$2))
-        mapfile -t found < <(choose_set deep tests/live/*/test_*.sh)
-        mapfile -t chosen < <(choose_share "${found[@]}")
+        [ "$set" = --share ] || set -- "${@:2}"
+        if [ "${1:-}" = --share ]; then
+            [[ ${2:-} =~ ^[0-9]+$ ]] || { echo 'not ok live: --share needs a number'; exit 1; }
+            export LIVE_SHARE=$((10#$2))
+        fi
+        mapfile -t chosen < <({
+            choose_set "${set#--}" tests/live/*/test_*.sh
+            [ "${1:-}" != --share ] || choose_share
+        } | sort_longest_first)
         ;;
     --area)
         found=("tests/live/${2:-}"/test_*.sh)
         [ -e "${found[0]}" ] || { echo "not ok live: no area is called \"${2:-}\""; exit 1; }
-        mapfile -t chosen < <(choose_set all "${found[@]}")
+        mapfile -t chosen < <(choose_set all "${found[@]}" | sort_longest_first)
         ;;
     *)
         for name in "$@"; do
@@ -204,7 +197,7 @@ case ${1:---all} in
         jobs=${LIVE_JOBS:-1}
         ;;
 esac
-[ "${#chosen[@]}" -gt 0 ] || { echo "not ok live: $* selects no test"; exit 1; }
+[ "${#chosen[@]}" -gt 0 ] || { echo "not ok live: ${set:-$*} selects no test"; exit 1; }
 
 fast_folder=${PGMESH_LIVE_TMP:-/tmp}
 if ! why=$(bash -c '. tests/live/lib.sh; live_possible'); then
@@ -225,7 +218,6 @@ fi
 failed=0
 held=$(mktemp -d) || exit 1
 trap 'rm -rf "$held"' EXIT
-: >"$held/retries"
 run_jobs "$jobs" try_first "${chosen[@]}" || failed=1
 for test in "${chosen[@]}"; do
     [ ! -e "$held/${test##*/}" ] || try_again "$test" || failed=1

@@ -11,8 +11,7 @@
 #
 # A stage's limit, in seconds of an idle machine (tests/lib/patience.sh), only ends one that hangs, and that is a failure.
 # What only computes runs beside the live tests at idle priority, so it takes no processor that they want.
-# With CHECK_DEADLINE, a time as `date +%s` prints it, check-more skips what would not end by then. It therefore
-# runs its stages in the order of their importance. With RESUME=1, what has passed with the same sources is not repeated.
+# With RESUME=1, what has passed with the same sources is not repeated.
 # tests/tally.sh counts the results and prints the closing lines.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
@@ -44,12 +43,6 @@ build_stage() { # name, limit in seconds, arguments of make...
     PGMESH_PASSED='' stage "$1" "$2" "$make" "${parallel[@]}" "${@:3}"
 }
 skip() { tests/tally.sh skip "$@"; } # name, why
-# True if there is time for a stage that may be skipped; otherwise it is counted as skipped.
-# Only Debian 13 needs more than nine minutes, so a stage never runs without an earlier one that it needs.
-has_time() { # stage, [minutes]
-    [ -z "${CHECK_DEADLINE:-}" ] || [ $((EPOCHSECONDS + ${2:-9} * 60)) -le "$CHECK_DEADLINE" ] || { skip "$1" 'no time was left'; return 1; }
-}
-skippable_stage() { ! has_time "$1" || stage "$@"; } # as stage
 await_stage() { # stage of the other lane
     until tests/tally.sh has "$1" || [ -z "$(jobs -pr)" ]; do sleep 1; done
 }
@@ -156,7 +149,29 @@ await_unit_tests() {
 
 # ---- make check-more -----------------------------------------------------------------------------------------------
 
-check_sources() {
+# A download or a build would take processor time and the disk from the tests that run beside the one that asks for it.
+# If it fails here, that test tries again and reports the reason.
+prepare_programs() {
+    local version
+    build_next
+    run_interruptibly tests/lib/patience.sh --idle 900 tests/released.sh >/dev/null </dev/null || :
+    for version in 16 17 18; do
+        run_interruptibly tests/lib/patience.sh 120 tests/postgresql.sh "$version" >/dev/null </dev/null || :
+    done
+}
+
+install_packages() {
+    root_stage packages 1200 "$make" packages-check
+    PGMESH_PASSED='' stage debian-13-root 900 tests/suite.sh trixie packaging/install-deps.sh live
+}
+
+# What a later stage waits for comes first.
+compute_more() {
+    build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
+    PGMESH_PASSED='' stage debian-13-build 900 tests/suite.sh trixie make "${parallel[@]}" all live-build
+    build_stage san-build 1500 "${sanitized[@]}" unit-build fuzz-build "$san"/pgmesh{,-witness,-http,-hosts}
+    stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
+
     if needs lint clang-format-22 clang-tidy-22 shellcheck; then
         stage lint 1500 "$make" lint
         stage lint-self-test 120 tests/static/lint.sh --self-test
@@ -166,46 +181,28 @@ check_sources() {
     stage publish-test 300 tests/bench/publish-test.sh
 }
 
-# A download would take processor time and the disk from the tests that run beside the one that asks for it.
-# If it fails here, that test tries again and reports the reason.
-fetch_postgresql() {
-    local version
-    for version in 16 17 18; do
-        run_interruptibly tests/lib/patience.sh 120 tests/postgresql.sh "$version" >/dev/null </dev/null || :
-    done
-}
-
 check_more() {
-    local ahead san_build=("${sanitized[@]}" unit-build fuzz-build "$san"/pgmesh{,-witness,-http,-hosts})
-
     install_dependencies test
     install_dependencies repo
     build_stage build 900 all live-build bench-build
-    build_next
 
-    in_idle_time check_sources
+    # Installations write so much that they would stall the flushes of a cluster, so none runs yet.
+    in_idle_time prepare_programs
     stage runners-self-test 120 tests/runners-test.sh
-    root_stage packages 1200 "$make" packages-check
-    fetch_postgresql
+    install_packages
     wait
 
-    # The live tests may leave no idle time, so this build counts for nothing. The stage after them completes it.
-    tests/lib/patience.sh --idle 7200 "$make" "${parallel[@]}" "${san_build[@]}" >/dev/null 2>&1 </dev/null &
-    ahead=$!
-    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} stage live 7200 tests/live/run.sh --rest
-    ! jobs -pr | grep -qx "$ahead" || kill "$ahead"
+    in_idle_time compute_more
+    LIVE_RETRY=1 stage live 7200 tests/live/run.sh --rest --share "$(git rev-list --count HEAD || echo 0)"
+    LIVE_RETRY=1 stage postgresql-18 900 tests/suite.sh 18
+    await_stage races-build
+    LIVE_RETRY=1 stage races 700 tests/live/run.sh test_races.sh
+    await_stage debian-13-build
+    LIVE_RETRY=1 stage debian-13-short 1200 tests/suite.sh trixie --short
+    await_stage fuzz-corpus
+    stage san-unit 900 "$make" "${sanitized[@]}" unit-run
+    stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
     wait
-
-    has_time san-build && build_stage san-build 1500 "${san_build[@]}"
-    skippable_stage san-unit 900 "$make" "${sanitized[@]}" unit-run
-    skippable_stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
-    skippable_stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
-    has_time races-build && build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
-    LIVE_RETRY=1 skippable_stage races 700 tests/live/run.sh test_races.sh
-    LIVE_RETRY=1 skippable_stage postgresql-18 900 tests/suite.sh 18
-    has_time debian-13-short 12 && LIVE_RETRY=1 stage debian-13-short 1200 tests/suite.sh trixie --short
-    LIVE_RETRY=1 LIVE_DEADLINE=${CHECK_DEADLINE:-} skippable_stage deep-share 3600 \
-        tests/live/run.sh --share "$(git rev-list --count HEAD || echo 0)"
 }
 
 # ---- make check-deep and make check-long ---------------------------------------------------------------------------
