@@ -101,8 +101,20 @@ add_managed 54
 verdict 'an empty file keeps its path too' has "pg_hba_file = $PWD/shared/rules.conf" db54
 echo 'host all former 10.0.0.0/8 md5' >managed-data/pg_hba.conf
 add_managed 55
-verdict "a copy with the data directory's rules cannot give way to the file" has 'pg_hba_file = pg_hba.conf' db55
-verdict 'which is told' grep -q "db55 will not read .*/shared/rules.conf" <<<"$err"
+verdict "so does one that the data directory's rules follow" has "pg_hba_file = $PWD/shared/rules.conf" db55
+verdict 'those rules get a file of their own' cmp managed-data/pg_hba.conf db55/adopted_hba.conf
+verdict 'and are not in the copy too' cmp shared/rules.conf db55/pg_hba.conf
+verdict 'that file is named' grep -q 'adopted_hba.conf' <<<"$err"
+run "${add[@]/%etc\/db1/db55}" "db56,database,fra,$net.56:7400" --out db56
+verdict 'such a server passes both on' eval 'has "pg_hba_file = $PWD/shared/rules.conf" db56 && cmp db5{5,6}/adopted_hba.conf'
+run "${add[@]/%etc\/db1/etc/managed}" "db57,database,fra,$net.57:7400" --set pg_hba_file=/etc/other.conf --out db57
+verdict 'another pg_hba_file does not cost those rules' eval 'cmp managed-data/pg_hba.conf db57/adopted_hba.conf && grep -q adopted_hba <<<"$err"'
+run "${add[@]/%etc\/db1/etc/managed}" "db58,database,fra,$net.58:7400,data=/srv/db58" --set pg_hba_file=/srv/db58/pg_hba.conf --out db58
+verdict 'a server that is told to read its data directory gets no copy' [ -s db58/node.conf -a ! -e db58/adopted_hba.conf ]
+rm shared/rules.conf
+add_managed 59
+verdict 'nor does a missing pg_hba_file cost them' cmp managed-data/pg_hba.conf db59/adopted_hba.conf
+: >shared/rules.conf
 rm managed-data/*
 printf '%s\n' "pg.ssl_cert_file = $PWD/shared/db1.crt" "pg.ssl_key_file = $PWD/shared/db1.key" >>etc/managed/node.conf
 add_managed 51

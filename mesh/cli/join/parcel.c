@@ -34,7 +34,8 @@ static const struct part {
              {"environment", 0640, false},
              {"writable", 0640, false},
              {"postgresql.conf", 0640, false},
-             {"copies", 0640, false}};
+             {"copies", 0640, false},
+             {"adopted_hba.conf", 0640, false}};
 enum { PARTS = sizeof parts / sizeof parts[0] };
 
 static bool append(uint8_t *to, size_t *n, const void *bytes, size_t more, struct problem *err)

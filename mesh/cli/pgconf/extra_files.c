@@ -25,7 +25,8 @@ const struct beside_row beside_rows[BESIDE_COUNT] = {[BESIDE_HBA] = {"pg_hba.con
                                                      [BESIDE_TLS_CA] = {"pg_tls_ca.crt", "pg_tls_ca"},
                                                      [BESIDE_ENVIRONMENT] = {"environment", NULL},
                                                      [BESIDE_WRITABLE] = {"writable", NULL},
-                                                     [BESIDE_COPIES] = {CONFIG_COPIES, NULL}};
+                                                     [BESIDE_COPIES] = {CONFIG_COPIES, NULL},
+                                                     [BESIDE_ADOPTED_HBA] = {CONFIG_ADOPTED_RULES, NULL}};
 
 enum beside_kind extra_files_find(const char *option)
 {
@@ -63,9 +64,10 @@ bool extra_files_read(struct beside *b, enum beside_kind kind, const char *path,
 bool extra_files_is_secret(const struct beside *b, enum beside_kind kind)
 {
     const char *lines = b->files[kind].bytes;
+    bool are_rules = kind == BESIDE_HBA || kind == BESIDE_ADOPTED_HBA;
     return lines != NULL &&
            (kind == BESIDE_KEY || kind == BESIDE_ENVIRONMENT ||
-            (kind == BESIDE_HBA && (strstr(lines, "ldapbindpasswd") || strstr(lines, "radiussecrets"))));
+            (are_rules && (strstr(lines, "ldapbindpasswd") || strstr(lines, "radiussecrets"))));
 }
 
 /* PostgreSQL takes a key that belongs to root and its own group.  Where that user is not known the folder is for another host, and

@@ -20,6 +20,7 @@ enum beside_kind {
     BESIDE_ENVIRONMENT, /* of PostgreSQL and its commands: NAME=VALUE, as systemd reads it */
     BESIDE_WRITABLE,    /* folders that PostgreSQL writes into, one a line */
     BESIDE_COPIES,      /* which of these stand in for a file of the host; see config_find_file() */
+    BESIDE_ADOPTED_HBA, /* see config_find_adopted_rules() */
     BESIDE_COUNT
 };
 /* `option` is NULL where none names the file. */

@@ -133,33 +133,61 @@ static bool take_parameter(struct plan *p, const struct config *c, const struct 
     return put_setting(p, option, value, err);
 }
 
-/* The lines that `path` has, and behind them those of the data directory, which new members do not read.  A file that cannot be had
- * is told of later. */
-static bool take_lines(struct plan *p, const struct config *c, enum beside_kind kind, const char *path,
-                       bool of_data, struct problem *err)
+/* A file that cannot be had is told of later. */
+static bool can_copy(const struct plan *p, const struct config *c, enum beside_kind kind, const char *path)
 {
-    char own[FILE_PATH_SIZE], copy[FILE_PATH_SIZE], *lines = NULL;
-    const char *source = config_find_file(c, path, copy);
-    size_t n;
-    uint32_t n_data_rules;
+    char copy[FILE_PATH_SIZE];
+    return !is_said(p, beside_rows[kind].option) &&
+           (path[0] == '\0' || access(config_find_file(c, path, copy), R_OK) == 0);
+}
 
-    if (is_said(p, beside_rows[kind].option) || (path[0] != '\0' && access(source, R_OK) != 0))
+/* Copies the lines of `path`, and `more` behind them. */
+static bool take_lines(struct plan *p, const struct config *c, enum beside_kind kind, const char *path,
+                       const char *more, struct problem *err)
+{
+    char copy[FILE_PATH_SIZE], *lines = NULL;
+    size_t n;
+
+    if (!can_copy(p, c, kind, path))
         return true;
 
-    of_data = of_data && file_path(own, c->data_dir, beside_rows[kind].file) && access(own, R_OK) == 0;
-    char *named = path[0] != '\0' ? hba_read(source, &n, err) : strdup("");
-    char *data = of_data ? hba_read(own, &n, err) : strdup("");
-    bool is_read = named != NULL && data != NULL;
-    int size = is_read ? asprintf(&lines, "%s%s", named, data) : -1;
-    hba_rules_digest(data != NULL ? data : "", &n_data_rules);
+    char *named = path[0] != '\0' ? hba_read(config_find_file(c, path, copy), &n, err) : strdup("");
+    if (named == NULL)
+        return false;
+    int size = asprintf(&lines, "%s%s", named, more);
     free(named);
-    free(data);
     if (size < 0)
-        return is_read && problem_fact(err, "out of memory");
+        return problem_fact(err, "out of memory");
 
-    /* The host's file cannot take the place of a copy that has the data directory's rules too. */
     extra_files_set(&p->beside, kind, lines, (size_t)size);
-    return (size == 0 && path[0] == '\0') || name_file(p, c, kind, n_data_rules > 0 ? "" : path, err);
+    return (size == 0 && path[0] == '\0') || name_file(p, c, kind, path, err);
+}
+
+/* The adopted rules are copied, because the clone may come from a standby whose data directory has an old pg_hba.conf. */
+static bool take_rules(struct plan *p, const struct config *c, struct problem *err)
+{
+    char file[FILE_PATH_SIZE];
+    const char *path = config_find_other_rules(c), *adopted = config_find_adopted_rules(c, file);
+    const char *said = plan_value(p, &p->members[0], "pg_hba_file");
+    size_t n;
+    uint32_t n_rules;
+
+    if (said != NULL && is_within(said, plan_value_or_default(p, &p->members[0], "data_dir")))
+        return true;
+    char *rules = access(adopted, R_OK) == 0 ? hba_read(adopted, &n, err) : strdup("");
+    if (rules == NULL)
+        return false;
+
+    /* They can share the copy of pg_hba_file only if the new server is sure to read that copy. */
+    hba_rules_digest(rules, &n_rules);
+    if (n_rules > 0 && (is_outside(c, path) || !can_copy(p, c, BESIDE_HBA, path))) {
+        extra_files_set(&p->beside, BESIDE_ADOPTED_HBA, rules, strlen(rules));
+        return take_lines(p, c, BESIDE_HBA, path, "", err);
+    }
+
+    bool good = take_lines(p, c, BESIDE_HBA, path, rules, err);
+    free(rules);
+    return good;
 }
 
 /* Those that no option names. */
@@ -219,9 +247,8 @@ static bool take_settings(struct plan *p, const struct like *l, const struct con
         if (!take_parameter(p, c, &c->parameters[i], err))
             return false;
 
-    /* The rules are copied, because the clone may come from a standby whose data directory has an old pg_hba.conf. */
-    return take_lines(p, c, BESIDE_HBA, config_find_other_rules(c), config_reads_data_rules(c), err) &&
-           take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, false, err) && take_plain(p, c, err);
+    return take_rules(p, c, err) && take_lines(p, c, BESIDE_IDENT, c->pg_ident_file, "", err) &&
+           take_plain(p, c, err);
 }
 
 static bool take_failover_settings(struct plan *p, const struct config *c, const struct config *defaults,
@@ -245,19 +272,20 @@ static bool take_failover_settings(struct plan *p, const struct config *c, const
 /* Either difference could admit a client that the other servers refuse. */
 static void report_access(struct output *out, const struct config *c, const struct plan *p)
 {
-    const char *name = p->members[0].name, *shared = config_find_other_rules(c);
-    bool is_private =
-        plan_has_beside(p, &p->members[0], BESIDE_HBA) && p->beside.files[BESIDE_HBA].original[0] == '\0';
+    const char *name = p->members[0].name;
+    bool has_own_file =
+        p->beside.files[BESIDE_HBA].original[0] != '\0' || p->beside.files[BESIDE_HBA].bytes == NULL;
+    enum beside_kind copy = has_own_file ? BESIDE_ADOPTED_HBA : BESIDE_HBA;
 
     if (c->pg_listen[0] != '\0' && strcmp(c->pg_listen, "*") != 0 && !is_said(p, "pg_listen"))
         output_notice(out,
                       text("PostgreSQL on %s will listen on all addresses, unlike on %s", name, c->member),
                       "To restrict that, set pg_listen in its node.conf before you start it.");
-    if (config_reads_data_rules(c) && is_private)
-        output_notice(out,
-                      text("%s will not read the pg_hba.conf in its data directory%s, unlike %s", name,
-                           is_outside(c, shared) ? text(" or \"%s\"", shared) : "", c->member),
-                      "It gets a copy of those rules beside its node.conf. Make later changes there.");
+    if (config_reads_data_rules(c) && plan_has_beside(p, &p->members[0], copy))
+        output_notice(
+            out, text("%s will not read the pg_hba.conf in its data directory, unlike %s", name, c->member),
+            text("It gets a copy of those rules in %s, beside its node.conf. Make later changes there.",
+                 beside_rows[copy].file));
 }
 
 static void report_copies(struct output *out, const struct config *c, const struct plan *p)

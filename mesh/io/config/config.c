@@ -515,3 +515,12 @@ const char *config_find_other_rules(const struct config *c)
 {
     return names_data_rules(c) ? "" : c->pg_hba_file;
 }
+
+const char *config_find_adopted_rules(const struct config *c, char path[static FILE_PATH_SIZE])
+{
+    if (config_reads_data_rules(c))
+        file_path(path, c->data_dir, "pg_hba.conf");
+    else
+        file_path(path, c->folder, CONFIG_ADOPTED_RULES);
+    return path;
+}

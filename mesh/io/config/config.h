@@ -247,5 +247,9 @@ const char *config_nearest(const char *name);
 bool config_reads_data_rules(const struct config *c);
 /* Returns pg_hba_file, or "" if it names that file, which does not exist before the first clone. */
 const char *config_find_other_rules(const struct config *c);
+/* Returns the file whose rules follow those of pg_hba_file, and which need not exist.  That is the data directory's
+ * pg_hba.conf if the server reads it, and otherwise the copy that it gets if it is added like such a server. */
+#define CONFIG_ADOPTED_RULES "adopted_hba.conf"
+const char *config_find_adopted_rules(const struct config *c, char path[static FILE_PATH_SIZE]);
 
 #endif

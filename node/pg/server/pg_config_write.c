@@ -45,13 +45,10 @@ static char *read_whole(const char *path, int flags)
     return text;
 }
 
-/* The data directory's own file of that name, NULL without one; to be freed.  false: it is there and cannot be used, and going
+/* The server's own file at that path, NULL without one; to be freed.  false: it is there and cannot be used, and going
  * on without it would shut applications out or lose settings. */
-static bool read_own(struct hand *h, const char *name, char **text, struct problem *err)
+static bool read_own(struct hand *h, const char *path, char **text, struct problem *err)
 {
-    char path[FILE_PATH_SIZE];
-    if (!hand_path(path, h->config->data_dir, "%s", name))
-        return problem_fact(err, "the path of the data directory is too long");
     *text = read_whole(path, O_NOFOLLOW | O_NONBLOCK);
     if (!*text && errno == ELOOP) { /* PostgreSQL's user can make the link, and can read what is written from it. */
         hand_files_as_postgres(h, true);
@@ -80,7 +77,7 @@ static bool strip_auto(struct hand *h, const char *folder, struct problem *err)
     char *text;
     size_t size;
     int removed;
-    if (!read_own(h, name, &text, err))
+    if (!read_own(h, hand_data_file(h, "%s", name).path, &text, err))
         return false;
     if (!text)
         return true;
@@ -201,8 +198,7 @@ bool pg_config_write(struct hand *h, const struct pg_config_state *wanted, struc
     return true;
 }
 
-/* The lines of the file that node.conf names before those of the directory's own, which is read where `own` is not NULL; NULL: there
- * are none.  To be freed. */
+/* The lines of the file that node.conf names before those of the file `own`; NULL: there are none.  To be freed. */
 static bool read_lines(struct hand *h, const char *path, const char *own, char **lines, struct problem *err)
 {
     char copy[FILE_PATH_SIZE];
@@ -212,7 +208,7 @@ static bool read_lines(struct hand *h, const char *path, const char *own, char *
     *lines = NULL;
     if (path[0] && !more)
         return false;
-    bool ok = !own || read_own(h, own, &adopted, err);
+    bool ok = read_own(h, own, &adopted, err);
     if (ok && more && adopted && asprintf(lines, "%s\n%s", more, adopted) < 0) {
         *lines = NULL;
         ok = problem_fact(err, "out of memory");
@@ -284,7 +280,7 @@ static bool write_ident(struct hand *h, const char *folder, const char *map, str
 {
     char *own;
     size_t size;
-    if (!read_lines(h, h->config->pg_ident_file, "pg_ident.conf", &own, err))
+    if (!read_lines(h, h->config->pg_ident_file, hand_data_file(h, "pg_ident.conf").path, &own, err))
         return false;
     char *copy = copy_superuser_map(h, own, map);
     free(own);
@@ -320,7 +316,8 @@ static size_t reject_revoked(char *text, size_t size)
  * while the user's files are refused, a running server keeps the lines that it last got from them. */
 static bool read_own_rules(struct hand *h, const char *folder, char **lines, struct problem *err)
 {
-    const char *adopted = config_reads_data_rules(h->config) ? "pg_hba.conf" : NULL;
+    char path[FILE_PATH_SIZE];
+    const char *adopted = config_find_adopted_rules(h->config, path);
     bool keeps_lines = folder == h->config->data_dir && h->postmaster != 0 && atomic_load(&h->conf_refused);
 
     *lines = keeps_lines ? pg_config_read_file(h, "pgmesh_hba.conf", NULL) : NULL;

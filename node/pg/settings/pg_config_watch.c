@@ -60,8 +60,7 @@ static uint64_t sum_of_rules(const struct config *c)
     uint64_t sum = sum_of_file(AT_FDCWD, config_find_file(c, c->pg_hba_file, path));
 
     sum += sum_of_file(AT_FDCWD, config_find_file(c, c->pg_ident_file, path));
-    if (file_path(path, c->data_dir, "pg_hba.conf"))
-        sum += sum_of_file(AT_FDCWD, path);
+    sum += sum_of_file(AT_FDCWD, config_find_adopted_rules(c, path));
     if (file_path(path, c->data_dir, "pg_ident.conf"))
         sum += sum_of_file(AT_FDCWD, path);
     return sum;

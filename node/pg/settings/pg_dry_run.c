@@ -122,6 +122,8 @@ static void tell_source(const struct config *c, const char *folder, const char *
         own = "pg_ident.conf";
     } else if (strstr(path, "hba")) {
         named = config_find_file(c, c->pg_hba_file, copy);
+        if (!config_reads_data_rules(c) && !find_line(named, line))
+            named = config_find_adopted_rules(c, copy);
         own = "pg_hba.conf";
     }
 

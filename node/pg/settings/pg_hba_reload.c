@@ -65,15 +65,13 @@ void pg_hba_reload_follow_edits(struct hand *h, int64_t *seen_us)
     int64_t after_us = *seen_us > sample.started_us ? *seen_us : sample.started_us;
     *seen_us = sample.loaded_us;
 
-    bool has_edit = was_edited(c->data_dir, "pg_hba.conf", after_us, *seen_us);
-    if (has_edit && !config_reads_data_rules(c)) {
+    if (!config_reads_data_rules(c) && was_edited(c->data_dir, "pg_hba.conf", after_us, *seen_us))
         log_event(LOG_LEVEL_WARNING, "pg_hba-ignored",
                   "\"%s/pg_hba.conf\" was edited, but this server does not read it: use \"pgmesh hba\"",
                   c->data_dir);
-        has_edit = false;
-    }
 
-    if (has_edit || was_edited(c->data_dir, "pg_ident.conf", after_us, *seen_us) ||
+    if (was_edited(".", config_find_adopted_rules(c, copy), after_us, *seen_us) ||
+        was_edited(c->data_dir, "pg_ident.conf", after_us, *seen_us) ||
         was_edited(".", config_find_file(c, c->pg_hba_file, copy), after_us, *seen_us) ||
         was_edited(".", config_find_file(c, c->pg_ident_file, copy), after_us, *seen_us)) {
         /* A server that follows a source writes all its files together. */

@@ -42,6 +42,8 @@ must 'and writes' writer_start app --every-ms 20
 # Configuration management keeps a file of rules on every host, but has not reached the new one yet.
 at db1 sh -c "echo leaver >/etc/admins && printf 'host all @/etc/admins 10.0.0.0/8 trust' >/etc/rules.conf"
 at db1 sh -c "echo 'pg_hba_file = /etc/rules.conf' >>/etc/pgmesh/db1/node.conf"
+# The first server also has rules of its own, as if it had been added like an adopted one.
+at db1 sh -c "echo 'host all veteran 10.0.0.0/8 trust' >/etc/pgmesh/db1/adopted_hba.conf"
 
 expect 'a running member is not replaced' refuses 'cannot replace db2: it is running' at db1 timeout 20 pgmesh member replace db2 "${keys[@]}"
 spec=db2,database,ams,10.0.2.1
@@ -82,6 +84,11 @@ expect 'and follows an edit of its copy' await 10 admits_leaver 2
 at new2 sh -c ': >/etc/rules.conf'
 sql new2 'SELECT pg_reload_conf()' >/dev/null
 expect 'until the shared file arrives without it' await 10 admits_leaver 0
+admits_veteran() { [ "$(sql new2 "SELECT count(*) FROM pg_hba_file_rules WHERE user_name = '{veteran}'")" = "$1" ]; } # number of rules
+expect 'the adopted rule is still there' admits_veteran 1
+at new2 sh -c ': >/etc/pgmesh/db2/adopted_hba.conf'
+sql new2 'SELECT pg_reload_conf()' >/dev/null
+expect 'until it is removed from its own file' await 10 admits_veteran 0
 persons() { jq -en "input | $1" >/dev/null < <(at db1 pgmesh operator list --output json); } # jq condition
 expect 'the root key alone did that, and its temporary admins are revoked' persons \
     '[.persons[] | select(.revoked | not) | .name] == ["operator"] and (.persons | length) >= 4 and (.two_persons | not)'
