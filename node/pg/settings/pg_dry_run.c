@@ -375,7 +375,7 @@ static bool start_server(struct hand *h, const char *folder, enum pg_trial_place
 {
     /* If we lack the memory to test another host's configuration, let it pass, because that host may have more. */
     bool elsewhere = where == TRIAL_ELSEWHERE;
-    if (!pg_requirements_check_trial(h, folder, run, elsewhere ? NULL : err))
+    if (!pg_requirements_check_memory(h, folder, !elsewhere, run, elsewhere ? NULL : err))
         return elsewhere;
 
     char hba[FILE_PATH_SIZE + 32], ident[FILE_PATH_SIZE + 32], socket[FILE_PATH_SIZE + 32];
@@ -411,7 +411,8 @@ static bool try_session_libraries(struct hand *h, const char *folder, const char
                                   struct problem *err)
 {
     char list[LINE_SIZE * 2] = "", option[LINE_SIZE * 3];
-    if (!pg_requirements_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
+    if (!pg_requirements_may_be_set(h, folder, parameter) ||
+        !pg_requirements_ask(h, folder, parameter, run) || pg_run_ends_empty(run))
         return true;
 
     list_libraries(list, sizeof list, pg_run_last_line(run), prefix);

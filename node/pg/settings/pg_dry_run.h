@@ -11,7 +11,7 @@
 #include "node/pg/state/pg_config.h"
 
 /* pg_dry_run() returns true if PostgreSQL would start, with the WAL senders, slots and wal_level that the cluster
- * needs.  Otherwise `err` has PostgreSQL's message.  A dry run takes half a second, or longer if libraries are slow to
+ * needs.  Otherwise `err` has PostgreSQL's message.  A dry run takes a few tenths of a second, or longer if libraries are slow to
  * load.  If the agent is shutting down (hand_ends()), the run is cut short and its result is meaningless. */
 enum { PG_TRIAL_MS = 60000 /* the time limit for each program in a dry run */ };
 enum pg_trial_place {

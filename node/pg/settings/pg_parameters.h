@@ -6,7 +6,7 @@
  *   proven  The values of the last successful start, also saved.  A dry run lacks the server's data and uses less
  *           memory, so a real start can still fail.  It is then retried with these values.
  *
- * A dry run takes half a second or more, so it runs in the thread of pg_config_watch.c and not in the worker. */
+ * A dry run takes a few tenths of a second or more, so it runs in the thread of pg_config_watch.c and not in the worker. */
 #ifndef PGMESH_NODE_PG_SETTINGS_PG_PARAMETERS_H
 #define PGMESH_NODE_PG_SETTINGS_PG_PARAMETERS_H
 

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "mesh/io/config/pgconf.h"
 #include "mesh/io/util/file_tree.h"
 #include "node/pg/state/hand_state.h"
 #include "node/pg/settings/pg_host_check.h"
@@ -32,6 +34,32 @@ bool pg_requirements_ask(struct hand *h, const char *folder, const char *paramet
 static bool ask(struct hand *h, const char *folder, const char *parameter, struct pg_run *r)
 {
     return !r->interrupted && pg_requirements_ask(h, folder, parameter, r);
+}
+
+bool pg_requirements_may_be_set(struct hand *h, const char *folder, const char *parameter)
+{
+    char path[FILE_PATH_SIZE];
+    struct pgconf settings = {.reads_interlock = true};
+
+    /* PostgreSQL's user controls the include directives, so the files must not be read as root. */
+    hand_files_as_postgres(h, true);
+    bool is_read =
+        hand_path(path, folder, "pgmesh.conf") && pgconf_survey(&settings, path, NULL, NULL, NULL) &&
+        hand_path(path, folder, "postgresql.auto.conf") &&
+        (pgconf_survey(&settings, path, NULL, NULL, NULL) || (access(path, F_OK) != 0 && errno == ENOENT));
+    hand_files_as_postgres(h, false);
+
+    bool may_be_set = !is_read || pgconf_find(&settings, parameter) != NULL;
+    pgconf_close(&settings);
+    return may_be_set;
+}
+
+/* Tells whether the parameter has `value`, which must not be its default. */
+static bool is_set_to(struct hand *h, const char *folder, const char *parameter, const char *value,
+                      struct pg_run *r)
+{
+    return pg_requirements_may_be_set(h, folder, parameter) && ask(h, folder, parameter, r) &&
+           strcmp(pg_run_last_line(r), value) == 0;
 }
 
 static bool check_answers(const struct pg_run *r, struct problem *err)
@@ -73,39 +101,35 @@ static unsigned long long map_limit(void)
            1024;
 }
 
-static bool check_memory(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
+bool pg_requirements_check_memory(struct hand *h, const char *folder, bool is_for_this_host, struct pg_run *r,
+                                  struct problem *err)
 {
-    unsigned long long there = map_limit(), wanted;
+    enum { BLOCK_KB = 8 }; /* the unit of shared_buffers */
+    unsigned long long bears = read_meminfo("MemAvailable") / 1024 / 2, there = map_limit();
+
+    r->interrupted = false;
     if (!ask(h, folder, "shared_memory_size", r))
-        return true;
-    wanted = strtoull(pg_run_last_line(r), NULL, 10);
-    if (there == 0 || wanted <= there)
-        return true;
+        return check_answers(r, err);
+    unsigned long long wanted = strtoull(pg_run_last_line(r), NULL, 10);
+
+    if (bears > 0 && wanted > bears && ask(h, folder, "shared_buffers", r)) {
+        unsigned long long buffers = strtoull(pg_run_last_line(r), NULL, 10) * BLOCK_KB / 1024;
+        buffers += buffers / 32; /* Allow for the bookkeeping of each buffer. */
+        if (wanted > buffers + bears) {
+            problem_fact(
+                err,
+                "PostgreSQL would need %llu MB of shared memory in addition to shared_buffers, which is "
+                "more than half of the free memory",
+                wanted - buffers);
+            return problem_hint(err, "Lower max_connections or max_locks_per_transaction.");
+        }
+    }
+
+    if (!is_for_this_host || there == 0 || wanted <= there)
+        return check_answers(r, err);
     problem_fact(err, "PostgreSQL would need %llu MB of shared memory, but this host allows %llu MB", wanted,
                  there);
     return problem_hint(err, "Lower shared_buffers or max_connections.");
-}
-
-bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
-{
-    enum { BLOCK_KB = 8 }; /* the unit of shared_buffers */
-    unsigned long long bears = read_meminfo("MemAvailable") / 1024 / 2, wanted, buffers;
-    r->interrupted = false;
-    if (bears == 0 || !ask(h, folder, "shared_memory_size", r))
-        return check_answers(r, err);
-    wanted = strtoull(pg_run_last_line(r), NULL, 10);
-    if (wanted <= bears || !ask(h, folder, "shared_buffers", r))
-        return check_answers(r, err);
-    buffers = strtoull(pg_run_last_line(r), NULL, 10) * BLOCK_KB / 1024;
-    buffers += buffers / 32; /* Allow for the bookkeeping of each buffer. */
-    if (wanted <= buffers + bears)
-        return true;
-    problem_fact(
-        err,
-        "PostgreSQL would need %llu MB of shared memory in addition to shared_buffers, which is more than "
-        "half of the free memory",
-        wanted - buffers);
-    return problem_hint(err, "Lower max_connections or max_locks_per_transaction.");
 }
 
 /* Checks that the kernel has reserved enough huge pages, or may allocate them.  Otherwise PostgreSQL would not start
@@ -113,9 +137,8 @@ bool pg_requirements_check_trial(struct hand *h, const char *folder, struct pg_r
 static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     unsigned long long there = read_meminfo("HugePages_Total"), wanted;
-    if (!ask(h, folder, "huge_pages", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
-        !ask(h, folder, "huge_page_size", r) || strcmp(pg_run_last_line(r), "0") != 0 ||
-        !ask(h, folder, "shared_memory_size_in_huge_pages", r))
+    if (!is_set_to(h, folder, "huge_pages", "on", r) || !ask(h, folder, "huge_page_size", r) ||
+        strcmp(pg_run_last_line(r), "0") != 0 || !ask(h, folder, "shared_memory_size_in_huge_pages", r))
         return true;
     wanted = strtoull(pg_run_last_line(r), NULL, 10);
     unsigned long long more = read_number("/proc/sys/vm/nr_overcommit_hugepages");
@@ -131,8 +154,7 @@ static bool check_huge_pages(struct hand *h, const char *folder, struct pg_run *
 static bool check_log_folder(struct hand *h, const char *folder, struct pg_run *r, struct problem *err)
 {
     char log[FILE_PATH_SIZE], parent[FILE_PATH_SIZE];
-    if (!ask(h, folder, "logging_collector", r) || strcmp(pg_run_last_line(r), "on") != 0 ||
-        !ask(h, folder, "log_directory", r))
+    if (!is_set_to(h, folder, "logging_collector", "on", r) || !ask(h, folder, "log_directory", r))
         return true;
     snprintf(log, sizeof log, "%s", pg_run_last_line(r));
     snprintf(parent, sizeof parent, "%s", log);
@@ -204,13 +226,13 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
     } needs[] = {{"max_wal_senders", least.senders}, {"max_replication_slots", least.slots}};
 
     r->interrupted = false;
-    if (ask(h, folder, "wal_level", r) && strcmp(pg_run_last_line(r), "minimal") == 0) {
+    if (is_set_to(h, folder, "wal_level", "minimal", r)) {
         problem_fact(err, "wal_level is minimal, which does not support standbys");
         return problem_hint(
             err,
             "Set pg.wal_level = replica in node.conf. That overrides postgresql.conf, but not ALTER SYSTEM.");
     }
-    if (ask(h, folder, "db_user_namespace", r) && strcmp(pg_run_last_line(r), "on") == 0) {
+    if (is_set_to(h, folder, "db_user_namespace", "on", r)) {
         problem_fact(err,
                      "db_user_namespace is on: PostgreSQL would look up pgmesh's roles under names such as "
                      "\"pgmesh@postgres\"");
@@ -228,6 +250,6 @@ bool pg_requirements_check(struct hand *h, const char *folder, struct pg_run *r,
             needs[i].name, needs[i].least > 16 ? needs[i].least : 16);
     }
 
-    return check_memory(h, folder, r, err) && check_huge_pages(h, folder, r, err) &&
-           check_log_folder(h, folder, r, err) && check_answers(r, err);
+    return check_huge_pages(h, folder, r, err) && check_log_folder(h, folder, r, err) &&
+           check_answers(r, err);
 }

@@ -95,7 +95,7 @@ START_TEST(a_killed_check_has_not_passed)
 
     scratch_write("postgres", dies, strlen(dies), 0700);
     ck_assert(!pg_requirements_check(&hand, scratch, &run, &why));
-    ck_assert(!pg_requirements_check_trial(&hand, scratch, &run, &why));
+    ck_assert(!pg_requirements_check_memory(&hand, scratch, true, &run, &why));
 }
 END_TEST
 

@@ -246,6 +246,50 @@ START_TEST(its_data)
 }
 END_TEST
 
+/* PostgreSQL is asked about some parameters only if a file sets them, so no way of setting one may be overlooked. */
+static const struct file_row {
+    const char *name, *file, *text, *included, *fact;
+} file_rows[] = {
+    {"a comment", "postgresql.conf", "#session_preload_libraries = nowhere\n", "", ""},
+    {"the main file", "postgresql.conf", "session_preload_libraries nowhere", "", "\"nowhere\""},
+    {"capital letters", "postgresql.conf", "Local_Preload_Libraries='nowhere'\r\n", "", "/nowhere\""},
+    {"ALTER SYSTEM", "postgresql.auto.conf", "session_preload_libraries = 'nowhere'\n", "", "\"nowhere\""},
+    {"an include", "postgresql.conf", "include 'conf.d/more.conf'\n", "session_preload_libraries = nowhere\n",
+     "\"nowhere\""},
+    {"a directory", "postgresql.conf", "include_dir = 'conf.d'\n",
+     "logging_collector = yes\nlog_directory = '/proc/none/log'\n", "cannot write log files"},
+    {"an include of ALTER SYSTEM's file", "postgresql.auto.conf", "include_if_exists 'conf.d/more.conf'\n",
+     "session_preload_libraries = nowhere\n", "\"nowhere\""},
+    {"another encoding", "postgresql.conf", "# \xe9\nsession_preload_libraries = nowhere\n", "",
+     "\"nowhere\""},
+};
+
+START_TEST(wherever_it_is_set)
+{
+    const struct file_row *row = &file_rows[_i];
+    static struct hand hand;
+    char bin[FILE_PATH_SIZE];
+    const struct passwd *user = getpwnam("postgres");
+    if (!user || geteuid() != 0 || !pg_install_programs(bin, "auto", "")) {
+        puts("no PostgreSQL, or not root: nobody was asked");
+        return;
+    }
+    ck_assert_int_eq(chmod(scratch, 0755), 0);
+    ck_assert_int_eq(mkdir(scratch_path("conf.d"), 0755), 0);
+    scratch_write("conf.d/more.conf", row->included, strlen(row->included), 0644);
+    scratch_write(row->file, row->text, strlen(row->text), 0644);
+
+    strcpy(config.data_dir, scratch);
+    config.n_hba = config.n_parameters = 0;
+    hand = (struct hand){
+        .config = &config, .uid = user->pw_uid, .gid = user->pw_gid, .drop = true, .wake = -1, .end = -1};
+    hand.setup = (struct hand_setup){.config = &config, .self = 1, .post = nothing_posted};
+    bool good = pg_dry_run(&hand, &(struct pg_config_state){.nobody = true}, TRIAL_HERE, &problem);
+    ck_assert_msg(good == !row->fact[0] && strstr(problem.fact, row->fact), "row \"%s\": %s", row->name,
+                  problem.fact);
+}
+END_TEST
+
 /* Whose host it is to run on is asked itself. */
 START_TEST(more_than_this_host_bears)
 {
@@ -395,5 +439,6 @@ int main(void)
     tcase_add_loop_test(asked, a_real_one, 0, ROWS(asked_rows));
     tcase_add_test(asked, more_than_this_host_bears);
     tcase_add_loop_test(asked, its_data, 0, ROWS(data_rows));
+    tcase_add_loop_test(asked, wherever_it_is_set, 0, ROWS(file_rows));
     return suite_run(suite);
 }
