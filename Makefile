@@ -126,9 +126,11 @@ RUNTIMES   := $(if $(and $(SAN),$(filter gcc,$(COMPILER))),-static-libasan -stat
 # Every flavor and every clone compiles the same files again.  Paths are relative, so clones can share their objects.
 CCACHE ?= $(shell command -v ccache)
 export CCACHE_NOHASHDIR := 1
+# It takes the list of what was read from the compiler. That saves a run of the preprocessor, and covers #embed.
+export CCACHE_DEPEND := 1
 
 # -I. and nothing but: an include names its ring.
-COMPILE = $(CCACHE) $(CC) $(LANGUAGE) -D_GNU_SOURCE= $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. --embed-dir=. -MMD -MP
+COMPILE = $(CCACHE) $(CC) $(LANGUAGE) -D_GNU_SOURCE= $(CFLAGS) -fPIE -fno-omit-frame-pointer $(WARNINGS) $(HARDEN) $(SANITIZE) $(CPPFLAGS) $(if $(NEXT),-DPGMESH_PROTOCOL_NEXT) -I. --embed-dir=. -MD -MP
 LINK    = $(CC) $(CFLAGS) -fPIE -pie $(SANITIZE) $(RUNTIMES) -Wl,-z,relro -Wl,-z,now -Wl,--build-id -Wl,--as-needed $(LDFLAGS)
 
 TELLS_VERSION := -DPGMESH_VERSION='"$(VERSION)"'
@@ -193,9 +195,6 @@ $(B)/pgmesh-port: LIBS =
 $(PROGRAMS): $(B)/sources
 	$(call say,LINK,$@)
 	$(Q)$(LINK) -o $@ $(filter %.o,$^) $(filter %.a,$^) $(LIBS)
-
-# Unless it runs the preprocessor, ccache overlooks a change in a file that #embed names.
-$(call object,$(shell grep -rl --include='*.c' '^.embed ' mesh node witness)): export CCACHE_NODIRECT := 1
 
 # An archive is made anew each time, so that a source that went away leaves nothing behind in it.
 $(LIBCORE) $(LIBIO): $(B)/sources
