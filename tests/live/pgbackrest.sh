@@ -8,6 +8,7 @@
 command -v pgbackrest >/dev/null || { echo "ok $live_name # SKIP there is no pgbackrest (packaging/install-deps.sh test)"; exit 0; }
 with_pgbackrest=(--set pg.archive_mode=on --set 'pg.archive_command=pgbackrest --stanza=orders archive-push %p')
 
+# By default, pgBackRest pauses for 15 s before it tries a damaged file again.
 pgbackrest_configure() {
     local name
     install -d -o postgres "$work/repository"
@@ -20,6 +21,7 @@ repo1-path=$work/repository
 log-path=$work/$name/pgbackrest
 lock-path=$work/$name/pgbackrest
 start-fast=y
+job-retry-interval=0
 [orders]
 pg1-path=$work/$name/data
 pg1-socket-path=$work/$name

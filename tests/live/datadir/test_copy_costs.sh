@@ -17,8 +17,9 @@ start db2 db3
 for name in db2 db3; do
     must "$name says which file it is" await 60 grep -q 'goal_failed.*dump.sql.*: Permission denied' "$work/log/$name.log"
 done
-looks() { status "$1" | jq -e '.server.goal_failures >= 4' >/dev/null; }
-for name in db2 db3; do must "$name has looked again, and again" await 120 looks "$name"; done
+# Each failure doubles the pause before the next attempt.
+looks() { status "$1" | jq -e '.server.goal_failures >= 2' >/dev/null; }
+for name in db2 db3; do must "$name has looked again" await 120 looks "$name"; done
 expect 'the primary has paid for no copy' [ "$(($(checkpoints_requested db1) - before))" -eq 0 ]
 expect 'status tells the cause' await 20 eval '"$LIVE_BIN/pgmesh" status --control "$work/mesh/db2/state/control.sock" | grep -q "dump.sql"'
 rm -r "$work/db1/data/base/dumps" "$work/db1/data/base/pipe"

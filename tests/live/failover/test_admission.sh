@@ -2,7 +2,7 @@
 # A commit waits for a standby that is out of reach, and PostgreSQL crashes. No application sees that commit before the standby has it.
 # LIMIT: 240
 . "$(dirname "$0")/../lib.sh"
-live_begin admission
+live_begin "admission${1:+_$1}"
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
@@ -57,12 +57,14 @@ must 'the agent is started anew' await 20 has_other_agent db1 "$agent"
 expect 'they are not admitted by the next agent either' never 3 client 'SELECT 1' 2>/dev/null
 
 # The term changes, and the primary stays the same.
-halt_postgres db1
-expect 'the only copy is not killed for a short silence' never 10 has_logged '+primary-failing'
-must 'after a minute, it gives up its term' await 80 has_logged '+release'
 is_promoted() { [ "$(sql db1 'SELECT timeline_id > 1 FROM pg_control_checkpoint(), pg_current_wal_lsn()' 2>/dev/null)" = t ]; }
-must 'and is elected again' await 60 eval 'sql db1 CHECKPOINT 2>/dev/null && is_promoted'
-expect 'applications are refused after the promotion as well' never 2 not is_refused
+if [ "${1:-}" = silent ]; then
+    halt_postgres db1
+    expect 'the only copy is not killed for a short silence' never 10 has_logged '+primary-failing'
+    must 'after a minute, it gives up its term' await 80 has_logged '+release'
+    must 'and is elected again' await 60 eval 'sql db1 CHECKPOINT 2>/dev/null && is_promoted'
+    expect 'applications are refused after the promotion as well' never 2 not is_refused
+fi
 
 plug db2
 must 'the primary is ready once the standby is back' await 60 primary_is db1

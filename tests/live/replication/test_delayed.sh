@@ -27,7 +27,7 @@ rebuilt() { grep -cE ' (cloned|rewound) ' "$work/log/db3.log" || :; }
 serves() { [ "$(primary)" = "$1" ] && [ "$(sql "$1" 'SELECT pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 # The row comes to db3, and no sooner than it may. Both clocks are this machine's.
 comes_late() { # number
-    await 60 has db3 "$1" && [ "$(sql db3 "SELECT clock_timestamp() - at >= '20 s' FROM marks WHERE n = $1" app)" = t ]
+    await 60 has db3 "$1" && [ "$(sql db3 "SELECT clock_timestamp() - at >= '12 s' FROM marks WHERE n = $1" app)" = t ]
 }
 # Its segments have been used before, as those of every server that has run for a while: behind what is received stands older WAL.
 use_segments_again() {
@@ -53,8 +53,8 @@ sql db1 'CREATE TABLE marks (n int, at timestamptz)' app
 must 'db3 follows' await 20 has_received_all db1
 must 'its WAL segments are used again' use_segments_again
 copies=$(rebuilt) server=$(postmaster_of db3)
-expect 'a delay is taken by a reload' set_delay 20s
-must 'PostgreSQL has it' await 20 delay_is 20s
+expect 'a delay is taken by a reload' set_delay 12s
+must 'PostgreSQL has it' await 20 delay_is 12s
 expect 'without a restart' [ "$(postmaster_of db3)" = "$server" ]
 must 'no commit waits for db3 any more' await 20 not in_set db3
 writer_start app --every-ms 20 # else replay has no commit to wait for, and goes on

@@ -5,8 +5,8 @@
 # shellcheck disable=SC2016 # What is in single quotes is expanded later, or on another host.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../migrate.sh"
-released=$("$LIVE_ROOT/tests/released.sh" 8eeaaf00)/build/default || exit 1
-live_begin interlock
+[ "${1:-}" != released ] || released=$("$LIVE_ROOT/tests/released.sh" 8eeaaf00)/build/default || exit 1
+live_begin "interlock${1:+_$1}"
 host db1 database fra 10.0.1.1
 host db2 database ams 10.0.2.1
 host wit1 witness lux 10.0.3.1
@@ -70,9 +70,11 @@ on db1 'systemctl start pgmesh-node@db1'
 must 'under pgmesh it rejoins' await 60 streaming 1
 
 on db1 'systemctl stop pgmesh-node@db1'
-on db1 "PATH=$released:\$PATH systemctl start pgmesh-node@db1"
-expect 'version 0.6 starts it too' await 30 eval '[ "$(in_recovery db1)" = t ]'
-on db1 'systemctl stop pgmesh-node@db1'
+if [ "${1:-}" = released ]; then
+    on db1 "PATH=$released:\$PATH systemctl start pgmesh-node@db1"
+    expect 'version 0.6 starts it too' await 30 eval '[ "$(in_recovery db1)" = t ]'
+    on db1 'systemctl stop pgmesh-node@db1'
+fi
 expect 'a standby refuses to start' is_refused db1 "pg_ctl start -D $data"
 as_owner db1 "mv $data $home/aside && cp -a $home/backup $data"
 expect 'and so does a backup that is restored in its place' is_refused db1 "pg_ctl start -D $data"
