@@ -111,6 +111,9 @@ expect 'ten shares run each deep test once, and a divided one in each' [ "$(<"$w
 echo 'test_b.sh 20' >>"$work/tree/tests/live/durations.txt"
 LIVE_JOBS=1 counted '5 passed, 0 failed' 'the regular tests with a share' "${live[@]}" --rest --share 2
 expect 'they form one queue' order_is 'a d y b x'
+sed -i '$a echo "# share of ${0##*_}: $LIVE_SHARE."' "$work/tree/tests/live/area"/test_{a,x}.sh
+"${live[2]}" --rest --share 2 | grep '^# share' | sort | paste -sd ' ' >"$work/end"
+expect 'only a divided test learns of the share' ends_with '# share of a.sh: 2. # share of x.sh: .'
 counted '0 passed, 1 failed' 'an unknown area' "${live[@]}" --area other
 counted '0 passed, 1 failed' 'a set without a test' "${live[@]}" --core
 

@@ -3,6 +3,7 @@
 #
 #   tests/suite.sh RELEASE [COMMAND...]   a release of Debian (trixie, forky) with its own libraries and PostgreSQL
 #   tests/suite.sh RELEASE --short        there, only the build, the demo, and one backup with a rebuild
+#   tests/suite.sh RELEASE --build        there, only the build
 #   tests/suite.sh VERSION [COMMAND...]   a PostgreSQL of that major version (16) on this system (tests/postgresql.sh)
 #
 # Without a command: builds where there is something to build, then runs the demo and the core live tests. With one, only
@@ -20,8 +21,8 @@ builddir=${BUILDDIR:-build}
 suite=${1:-}
 case $suite in '' | -* | *[!a-z0-9]*) sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0" >&2; exit 2 ;; esac
 shift
-failed=0 short=0
-[ "$*" != --short ] || { short=1; shift; }
+failed=0 part=all
+case $* in --short | --build) part=${1#--} && shift ;; esac
 export LIVE_REPEAT="tests/suite.sh $suite"
 
 skip() { # why
@@ -66,13 +67,13 @@ release_suite() { # [command...]
     [ $# -eq 0 ] || { inside "$@"; exit; }
 
     local tests=(--core)
-    [ "$short" = 0 ] || tests=(test_restore_listed.sh)
+    [ "$part" = all ] || tests=(test_restore_listed.sh)
     step 'what it needs is installed' packaging/install-deps.sh live &&
         step 'it builds without a warning' make -j"$(getconf _NPROCESSORS_ONLN)" all live-build &&
-        step 'make demo' make demo &&
+        [ "$part" != build ] && step 'make demo' make demo &&
         { inside LIVE_RETRY="${LIVE_RETRY:-0}" tests/live/run.sh "${tests[@]}" || failed=1; }
 
-    [ "$suite" = trixie ] && [ "$short" = 0 ] || return 0
+    [ "$suite" = trixie ] && [ "$part" = all ] || return 0
     step 'Barman and OpenSSH are installed' env DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends barman barman-cli openssh-server &&
         { inside tests/live/run.sh test_restore_{listed,recipes}.sh test_copy_pgbackrest.sh || failed=1; }
     step "Debian 12's PostgreSQL 15 is upgraded to 17" tests/live/upgrade/from_debian_12.sh || :
@@ -101,7 +102,7 @@ if [ "$(id -u)" -ne 0 ]; then
 elif [[ $suite = [0-9]* ]]; then
     version_suite "$suite" "$@"
 elif ! release_suite "$@"; then
-    [ $# -eq 0 ] && [ "$short" = 0 ] && [ -n "${POSTGRESQL[$suite]:-}" ] || exit "$failed"
+    [ $# -eq 0 ] && [ "$part" = all ] && [ -n "${POSTGRESQL[$suite]:-}" ] || exit "$failed"
     version_suite "${POSTGRESQL[$suite]}"
 fi
 exit "$failed"

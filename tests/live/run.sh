@@ -54,9 +54,10 @@ fits_in_memory() { # tests at a time
 }
 
 run_test() { # file
-    local limit=${LIVE_TIMEOUT:-$(limit_of "$1")} began=${EPOCHREALTIME/[.,]/} folder=$fast_folder status=0
+    local limit=${LIVE_TIMEOUT:-$(limit_of "$1")} began=${EPOCHREALTIME/[.,]/} folder=$fast_folder share=${LIVE_SHARE:-} status=0
     ! grep -q '^# DISK' "$1" || folder=${PGMESH_LIVE_TMP:-/tmp}
-    run_interruptibly env PGMESH_LIVE_TMP="$folder" tests/lib/patience.sh "$limit" "$1" || status=$?
+    grep -qx '# DIVIDED' "$1" || share=''
+    run_interruptibly env PGMESH_LIVE_TMP="$folder" LIVE_SHARE="$share" tests/lib/patience.sh "$limit" "$1" || status=$?
     case $status in
         0 | 1) ;;
         124 | 137) echo "not ok $(name_of "$1"): not finished within $limit s" ;;
@@ -158,6 +159,14 @@ use_released_programs() { # [commit]
     PGMESH_BUILD=$mixed
 }
 
+# A build inside a test would take the processors from the tests beside it. If it fails here, that test reports the reason.
+build_releases() { # files...
+    local commit
+    for commit in $(sed -n 's/^# RELEASE: //p' "$@" </dev/null | sort -u); do
+        run_interruptibly tests/released.sh "${commit#last}" >/dev/null || :
+    done
+}
+
 released=
 if [[ ${1:-} =~ ^--released(=(.+))?$ ]]; then
     released=$1
@@ -211,6 +220,7 @@ elif [ -z "${PGMESH_LIVE_TMP:-}" ] && fits_in_memory "$jobs"; then
     fast_folder=/dev/shm
 fi
 
+[ "$jobs" = 1 ] || build_releases "${chosen[@]}"
 if [ "${LIVE_RETRY:-0}" != 1 ]; then
     run_jobs "$jobs" run_test "${chosen[@]}"
     exit

@@ -3,8 +3,8 @@
 #
 #   tests/run/check.sh area AREA    make check-area: lint of the changed files, and the tests of one area
 #   tests/run/check.sh              make check: the quick tests of everything
-#   tests/run/check.sh more         make check-more: lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18, Debian 13,
-#                                   and the share of the deep tests that the number of commits selects
+#   tests/run/check.sh more         make check-more: lint, mutants, Debian packages, all other live tests, sanitizers, PostgreSQL 18,
+#                                   Debian 13, and the share of the deep tests that the number of commits selects
 #   tests/run/check.sh deep         make check-deep: long searches, portable packages, and the last release as a test
 #   tests/run/check.sh long         make check-long: those searches, and the longest live tests
 #   tests/run/check.sh platforms    make check-platforms: other systems, booted hosts, and other people's tools
@@ -124,7 +124,6 @@ compute_main() {
     stage sim-scenarios 180 "$sim" --scenarios tests/sim/scenarios
     stage sim-replay 60 "$sim" --self-test
     stage sim-seeds 300 "$sim" --seeds 8000 --jobs 0
-    stage mutants 600 tests/sim/mutants.sh "$sim"
     stage herd 120 "$PGMESH_BUILD/herd" --hosts 2000 --relays 2
     stage herd-rules 120 "$PGMESH_BUILD/herd" --rules
     needs model-small spin && stage model-small 300 tests/model/run.sh --small
@@ -149,33 +148,29 @@ await_unit_tests() {
 
 # ---- make check-more -----------------------------------------------------------------------------------------------
 
-# A download or a build would take processor time and the disk from the tests that run beside the one that asks for it.
+# A download would take processor time and the disk from the tests that run beside the one that asks for it.
 # If it fails here, that test tries again and reports the reason.
-prepare_programs() {
+fetch_postgresql() {
     local version
-    build_next
-    run_interruptibly tests/lib/patience.sh --idle 900 tests/released.sh >/dev/null </dev/null || :
     for version in 16 17 18; do
         run_interruptibly tests/lib/patience.sh 120 tests/postgresql.sh "$version" >/dev/null </dev/null || :
     done
 }
 
-install_packages() {
-    root_stage packages 1200 "$make" packages-check
-    PGMESH_PASSED='' stage debian-13-root 900 tests/suite.sh trixie packaging/install-deps.sh live
-}
-
-# What a later stage waits for comes first.
+# The installations write much, so they come after the longest live tests, some of which keep their files on the disk.
 compute_more() {
-    build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
-    PGMESH_PASSED='' stage debian-13-build 900 tests/suite.sh trixie make "${parallel[@]}" all live-build
     build_stage san-build 1500 "${sanitized[@]}" unit-build fuzz-build "$san"/pgmesh{,-witness,-http,-hosts}
     stage fuzz-corpus 300 "$make" "${sanitized[@]}" fuzz-corpus
-
+    build_stage races-build 900 "${sanitized[@]}" SAN=thread "$BUILDDIR/san-thread/pgmesh-node"
     if needs lint clang-format-22 clang-tidy-22 shellcheck; then
         stage lint 1500 "$make" lint
         stage lint-self-test 120 tests/static/lint.sh --self-test
     fi
+
+    PGMESH_PASSED='' stage debian-13-build 1800 tests/suite.sh trixie --build
+    root_stage packages 1200 "$make" packages-check
+
+    stage mutants 600 tests/sim/mutants.sh "$sim"
     stage layers-self-test 120 tests/layers.sh --self-test
     stage manual-self-test 60 tests/manual.sh --self-test
     stage publish-test 300 tests/bench/publish-test.sh
@@ -184,24 +179,24 @@ compute_more() {
 check_more() {
     install_dependencies test
     install_dependencies repo
-    build_stage build 900 all live-build bench-build
+    build_stage build 900 all live-build bench-build sim-build
 
-    # Installations write so much that they would stall the flushes of a cluster, so none runs yet.
-    in_idle_time prepare_programs
+    in_idle_time build_next
     stage runners-self-test 120 tests/runners-test.sh
-    install_packages
+    fetch_postgresql
     wait
 
     in_idle_time compute_more
     LIVE_RETRY=1 stage live 7200 tests/live/run.sh --rest --share "$(git rev-list --count HEAD || echo 0)"
     LIVE_RETRY=1 stage postgresql-18 900 tests/suite.sh 18
-    await_stage races-build
-    LIVE_RETRY=1 stage races 700 tests/live/run.sh test_races.sh
-    await_stage debian-13-build
-    LIVE_RETRY=1 stage debian-13-short 1200 tests/suite.sh trixie --short
     await_stage fuzz-corpus
     stage san-unit 900 "$make" "${sanitized[@]}" unit-run
-    stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http
+
+    # Each of these has one cluster.
+    await_stage debian-13-build
+    LIVE_RETRY=1 stage races 700 tests/live/run.sh test_races.sh &
+    stage san-http 300 env PGMESH_BUILD="$san" tests/cli/run.sh http &
+    LIVE_RETRY=1 stage debian-13-short 1200 tests/suite.sh trixie --short
     wait
 }
 

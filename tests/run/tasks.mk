@@ -24,7 +24,7 @@ check: ## installs what is missing, builds, and runs the tests that every change
 check-area: ## lint of the changed files, and the tests of one area: AREA=backup
 	+$(Q)MAKE='$(MAKE)' tests/run/check.sh area '$(AREA)'
 
-check-more: ## lint, Debian packages, all other live tests, sanitizers, PostgreSQL 18, Debian 13
+check-more: ## lint, mutants, Debian packages, all other live tests, sanitizers, PostgreSQL 18, Debian 13
 	+$(Q)MAKE='$(MAKE)' tests/run/check.sh more
 
 check-deep: ## more seeds, the full models, portable packages, the deep live tests, and the last release as a test

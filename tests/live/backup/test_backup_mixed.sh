@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A primary of this version lists the backup that 0.6 has recorded, and members of 0.6 learn when it is no longer good.
 # DEEP
+# RELEASE: 8eeaaf00
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 released=${PGMESH_RELEASED:-$("$LIVE_ROOT/tests/released.sh" 8eeaaf00)/build/default} || exit 1

@@ -4,6 +4,7 @@
 # A primary of each version also goes through a blackout and a stall of all disks. PGMESH_RELEASE names another commit.
 # It builds that release from the repository's history, unless PGMESH_RELEASED names a directory with its programs.
 # DEEP
+# RELEASE: last
 # LIMIT: 700
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../drivers.sh"

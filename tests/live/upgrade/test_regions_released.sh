@@ -3,6 +3,7 @@
 # and a database server that is downgraded afterwards still works as a feeder and as the primary.
 # It builds that release from the repository's history, unless PGMESH_RELEASED names a directory with its programs.
 # DEEP
+# RELEASE: a36c648
 # LIMIT: 600
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../lib/regions.sh"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The same commands, in the same situations, give the exit statuses and documented JSON values of the last release.
 # DEEP
+# RELEASE: last
 # LIMIT: 600
 . "$(dirname "$0")/../lib.sh"
 here=$(dirname "$0")

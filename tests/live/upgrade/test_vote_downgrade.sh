@@ -2,6 +2,7 @@
 # Release 0.4 takes over the vote files of this version, also from members that are stopped during a failover. It refuses the file
 # of a member that was killed during one, and the manual's way out keeps the votes.
 # DEEP
+# RELEASE: 84e69377
 # LIMIT: 600
 . "$(dirname "$0")/../lib.sh"
 released=${PGMESH_RELEASED:-$("$LIVE_ROOT/tests/released.sh" 84e69377)/build/default} || exit 1
