@@ -45,6 +45,16 @@ if [ "$(id -u)" = 0 ]; then
         verdict 'and creates nothing' [ -z "$(find of-root other1/etc other1/var -mindepth 1)" ]
         add_with_data "$PWD/theirs/mount" 2 >/dev/null
         [ ! -d other2/etc/db2 ] || verdict "a volume of root's gets a directory for postgres" [ "$(stat -c %U theirs/mount/15)" = postgres ]
+        if [ -d other2/etc/db2 ] && command -v strace >/dev/null; then
+            rm -rf linked && cp -a orders/db2 linked && mkdir -p traced/etc
+            echo 'pgmesh-roster 1' >linked/state/roster
+            sed -i "s,^data_dir = .*,data_dir = $PWD/theirs/mount/15/main," linked/node.conf
+            (cd traced && PATH=$build:$PATH PGMESH_ETC=$PWD/etc PGMESH_VAR=$PWD/var PGMESH_UNITS=$PWD/units \
+                strace -fy -e trace=fsync -o ../flushes "$here/../../packaging/pgmesh-member" add ../linked) >/dev/null 2>&1
+            for file in member.key node.conf roster etc var; do
+                verdict "an installed $file is flushed, so that it survives a power failure" grep -q "/traced.*/$file>" flushes
+            done
+        fi
     fi
     if id postgres >/dev/null 2>&1; then
         mkdir -p shared managed/etc

@@ -189,6 +189,7 @@ set_up_new_host() { # name
     local folder=$work/mesh/$1
     find "$folder" -mindepth 1 ! -path "$folder/state" -delete # The state may be a mount point.
     cp -a "$work/new-host/arrived/." "$folder/"
+    find "$folder" ! -type l -exec sync {} + # As pgmesh-member does.
     sed -i '/^switchover_on_stop = on$/d' "$folder/node.conf"
     [ "${ROLE[$1]}" = database ] || { declare_new_witness "$1"; return; }
     mv "$work/$1/data" "$work/$1/data.lost$line_number"
