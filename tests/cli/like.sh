@@ -111,6 +111,12 @@ run "${add[@]/%etc\/db1/etc/managed}" "db57,database,fra,$net.57:7400" --set pg_
 verdict 'another pg_hba_file does not cost those rules' eval 'cmp managed-data/pg_hba.conf db57/adopted_hba.conf && grep -q adopted_hba <<<"$err"'
 run "${add[@]/%etc\/db1/etc/managed}" "db58,database,fra,$net.58:7400,data=/srv/db58" --set pg_hba_file=/srv/db58/pg_hba.conf --out db58
 verdict 'a server that is told to read its data directory gets no copy' [ -s db58/node.conf -a ! -e db58/adopted_hba.conf ]
+run "${add[@]/%etc\/db1/etc/managed}" "db60,database,fra,$net.60:7400,data=/srv/db60" --set pg_hba_file=/srv/db60/more.conf --out db60
+verdict 'one that reads another file there does' cmp managed-data/pg_hba.conf db60/adopted_hba.conf
+mv managed-data/pg_hba.conf managed-data/rules && ln -s pg_hba.conf managed-data/pg_hba.conf
+add_managed 61
+verdict 'rules that cannot be read are not taken for none' eval '[[ $err == *managed-data/pg_hba.conf* && ! -e db61 ]]'
+mv managed-data/rules managed-data/pg_hba.conf
 rm shared/rules.conf
 add_managed 59
 verdict 'nor does a missing pg_hba_file cost them' cmp managed-data/pg_hba.conf db59/adopted_hba.conf

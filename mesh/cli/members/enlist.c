@@ -169,8 +169,8 @@ static void tell_secrets(struct output *out, const struct enlist *e)
             output_notice(out,
                           text("the directory of %s does not include %s, because that file contains a secret",
                                m->name, beside_rows[kind].file),
-                          text("Create that file in the member directory on the new host. The directory "
-                               "of %s has a copy.",
+                          text("Create that file in the member directory on the new host, with the "
+                               "contents that %s uses.",
                                e->like.settings.member));
 }
 

@@ -172,9 +172,9 @@ static bool take_rules(struct plan *p, const struct config *c, struct problem *e
     size_t n;
     uint32_t n_rules;
 
-    if (said != NULL && is_within(said, plan_value_or_default(p, &p->members[0], "data_dir")))
+    if (said != NULL && config_names_data_rules(plan_value_or_default(p, &p->members[0], "data_dir"), said))
         return true;
-    char *rules = access(adopted, R_OK) == 0 ? hba_read(adopted, &n, err) : strdup("");
+    char *rules = access(adopted, F_OK) != 0 && errno == ENOENT ? strdup("") : hba_read(adopted, &n, err);
     if (rules == NULL)
         return false;
 

@@ -500,20 +500,20 @@ bool config_print_option(const char *path, const char *name, struct problem *err
     return true;
 }
 
-static bool names_data_rules(const struct config *c)
+bool config_names_data_rules(const char *data_dir, const char *pg_hba_file)
 {
     char own[FILE_PATH_SIZE];
-    return file_path(own, c->data_dir, "pg_hba.conf") && strcmp(own, c->pg_hba_file) == 0;
+    return file_path(own, data_dir, "pg_hba.conf") && strcmp(own, pg_hba_file) == 0;
 }
 
 bool config_reads_data_rules(const struct config *c)
 {
-    return c->bootstrap != CONFIG_BOOTSTRAP_INITDB || names_data_rules(c);
+    return c->bootstrap != CONFIG_BOOTSTRAP_INITDB || config_names_data_rules(c->data_dir, c->pg_hba_file);
 }
 
 const char *config_find_other_rules(const struct config *c)
 {
-    return names_data_rules(c) ? "" : c->pg_hba_file;
+    return config_names_data_rules(c->data_dir, c->pg_hba_file) ? "" : c->pg_hba_file;
 }
 
 const char *config_find_adopted_rules(const struct config *c, char path[static FILE_PATH_SIZE])

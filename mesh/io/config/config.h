@@ -242,6 +242,7 @@ const char *config_show(const struct config *c, const struct config_option *o,
 /* The nearest known option, or NULL; for did-you-mean. */
 const char *config_nearest(const char *name);
 
+bool config_names_data_rules(const char *data_dir, const char *pg_hba_file);
 /* Tells whether the server reads the pg_hba.conf in its data directory, because that directory was not created by pgmesh or
  * because pg_hba_file names the file. */
 bool config_reads_data_rules(const struct config *c);
