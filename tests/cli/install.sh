@@ -45,15 +45,21 @@ if [ "$(id -u)" = 0 ]; then
         verdict 'and creates nothing' [ -z "$(find of-root other1/etc other1/var -mindepth 1)" ]
         add_with_data "$PWD/theirs/mount" 2 >/dev/null
         [ ! -d other2/etc/db2 ] || verdict "a volume of root's gets a directory for postgres" [ "$(stat -c %U theirs/mount/15)" = postgres ]
-        if [ -d other2/etc/db2 ] && command -v strace >/dev/null; then
-            rm -rf linked && cp -a orders/db2 linked && mkdir -p traced/etc
+        add_traced() { # directory, options of strace...
+            rm -rf linked && cp -a orders/db2 linked && mkdir -p "$1/etc"
             echo 'pgmesh-roster 1' >linked/state/roster
             sed -i "s,^data_dir = .*,data_dir = $PWD/theirs/mount/15/main," linked/node.conf
-            (cd traced && PATH=$build:$PATH PGMESH_ETC=$PWD/etc PGMESH_VAR=$PWD/var PGMESH_UNITS=$PWD/units \
-                strace -fy -e trace=fsync -o ../flushes "$here/../../packaging/pgmesh-member" add ../linked) >/dev/null 2>&1
+            (cd "$1" && PATH=$build:$PATH PGMESH_ETC=$PWD/etc PGMESH_VAR=$PWD/var PGMESH_UNITS=$PWD/units \
+                strace -fy -e trace=fsync "${@:2}" -o flushes "$here/../../packaging/pgmesh-member" add ../linked) 2>&1
+        }
+        if [ -d other2/etc/db2 ]; then
+            add_traced traced >/dev/null
             for file in member.key node.conf roster etc var; do
-                verdict "an installed $file is flushed, so that it survives a power failure" grep -q "/traced.*/$file>" flushes
+                verdict "an installed $file is flushed, so that it survives a power failure" grep -q "/traced.*/$file>" traced/flushes
             done
+            text=$(add_traced failing -P "$PWD/failing/var/db2/roster" -e inject=fsync:error=EIO)
+            verdict 'a member that cannot be flushed is refused' grep -q "could not flush the member's files" <<<"$text"
+            verdict 'and nothing of it is installed' [ -z "$(find failing/etc failing/var -mindepth 1)" ]
         fi
     fi
     if id postgres >/dev/null 2>&1; then
