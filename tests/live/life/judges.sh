@@ -498,7 +498,7 @@ judge_repair() {
     judge_promises
     judge_backup
     judge_repositories
-    make_room_for_old_data
+    make_room_on_full_disks
     judge_calm
     read_history
     [ "$changes" = 0 ] || say "  changes of primary: $changes, not proven: $unproven"

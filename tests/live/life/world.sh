@@ -230,16 +230,16 @@ fill_data_disks() {
     done
 }
 
-# A restore or an upgrade keeps DATA.old until an operator deletes it, but later steps may need it. So a disk that is almost full
-# gains that much room instead, once. Anything else that piles up still fills it.
-make_room_for_old_data() {
+# What pgmesh sets aside stays until an operator deletes it (docs/runbooks/disk-full.md). Anything else that piles up still
+# fills the disk.
+make_room_on_full_disks() {
     local name dir
     for name in $(databases); do
         dir=$work/$name
-        [[ -e $dir/other-data && -d $dir/data.old && $(df -m --output=avail "$dir" | tail -n 1) -le 64 ]] || continue
-        say "  the disk of $name is almost full, and gains the room of data.old"
-        truncate -s "-$(du -sm "$dir/data.old" | cut -f 1)M" "$dir/other-data"
-        mv "$dir/other-data" "$dir/other-data.reduced"
+        [ "$(df -m --output=avail "$dir" | tail -n 1)" -le $((64 + segments)) ] || continue
+        say "  the disk of $name is almost full; in MB: $(cd "$dir" && du -sm data/pg_wal data.* | xargs)"
+        rm -rf "$dir"/data.{old,old.[0-9]*,diverged/*,saved/[0-9]*}
+        previous_bin='' # Without DATA.old, an upgrade cannot be rolled back.
     done
 }
 
