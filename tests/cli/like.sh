@@ -108,22 +108,26 @@ verdict 'that file is named' grep -q 'adopted_hba.conf' <<<"$err"
 run "${add[@]/%etc\/db1/db55}" "db56,database,fra,$net.56:7400" --out db56
 verdict 'such a server passes both on' eval 'has "pg_hba_file = $PWD/shared/rules.conf" db56 && cmp db5{5,6}/adopted_hba.conf'
 run "${add[@]/%etc\/db1/etc/managed}" "db57,database,fra,$net.57:7400" --set pg_hba_file=/etc/other.conf --out db57
-verdict 'another pg_hba_file does not cost those rules' eval 'cmp managed-data/pg_hba.conf db57/adopted_hba.conf && grep -q adopted_hba <<<"$err"'
+is_left_out() { [[ $err == *"db$1 does not get the rules"*managed-data/pg_hba.conf* && -s db$1/node.conf ]] && ! grep -rq former "db$1"; }
+verdict 'behind another pg_hba_file they could admit more, so they are left out with a notice' is_left_out 57
 run "${add[@]/%etc\/db1/etc/managed}" "db58,database,fra,$net.58:7400,data=/srv/db58" --set pg_hba_file=/srv/db58/pg_hba.conf --out db58
-verdict 'a server that is told to read its data directory gets no copy' [ -s db58/node.conf -a ! -e db58/adopted_hba.conf ]
-run "${add[@]/%etc\/db1/etc/managed}" "db60,database,fra,$net.60:7400,data=/srv/db60" --set pg_hba_file=/srv/db60/more.conf --out db60
-verdict 'one that reads another file there does' cmp managed-data/pg_hba.conf db60/adopted_hba.conf
+verdict 'a server that is told to read its data directory needs neither' eval '[[ -s db58/node.conf && $err != *"get the rules"* ]]'
 mv managed-data/pg_hba.conf managed-data/rules && ln -s pg_hba.conf managed-data/pg_hba.conf
+add_managed 60
+verdict 'rules that cannot be read are not taken for none' is_left_out 60
+rm managed-data/pg_hba.conf
 add_managed 61
-verdict 'rules that cannot be read are not taken for none' eval '[[ $err == *managed-data/pg_hba.conf* && ! -e db61 ]]'
+verdict 'nor are those of a data directory on another host' is_left_out 61
 mv managed-data/rules managed-data/pg_hba.conf
 rm shared/rules.conf
 add_managed 59
-verdict 'nor does a missing pg_hba_file cost them' cmp managed-data/pg_hba.conf db59/adopted_hba.conf
+verdict 'they are not copied without the pg_hba_file that comes before them' is_left_out 59
 : >shared/rules.conf
 rm managed-data/*
+echo 15 >managed-data/PG_VERSION
 printf '%s\n' "pg.ssl_cert_file = $PWD/shared/db1.crt" "pg.ssl_key_file = $PWD/shared/db1.key" >>etc/managed/node.conf
 add_managed 51
+verdict 'a data directory without rules causes no notice' eval '[[ -s db51/node.conf && $err != *"get the rules"* ]]'
 verdict 'one in node.conf is copied, so that a host without its own still starts' cmp shared/db1.key db51/server.key
 verdict 'its own is expected under the new name' has "pg.ssl_key_file = $PWD/shared/db51.key" db51
 verdict 'and the path is printed' grep -q /shared/db51.crt <<<"$err"

@@ -168,19 +168,19 @@ static bool take_rules(struct plan *p, const struct config *c, struct problem *e
 {
     char file[FILE_PATH_SIZE];
     const char *path = config_find_other_rules(c), *adopted = config_find_adopted_rules(c, file);
-    const char *said = plan_value(p, &p->members[0], "pg_hba_file");
     size_t n;
     uint32_t n_rules;
 
-    if (said != NULL && config_names_data_rules(plan_value_or_default(p, &p->members[0], "data_dir"), said))
+    /* The rules of pg_hba_file come first, and may reject what these admit.  So these are never copied alone. */
+    if (!can_copy(p, c, BESIDE_HBA, path))
         return true;
-    char *rules = access(adopted, F_OK) != 0 && errno == ENOENT ? strdup("") : hba_read(adopted, &n, err);
+    char *rules = access(adopted, R_OK) == 0 ? hba_read(adopted, &n, err) : strdup("");
     if (rules == NULL)
         return false;
 
     /* They can share the copy of pg_hba_file only if the new server is sure to read that copy. */
     hba_rules_digest(rules, &n_rules);
-    if (n_rules > 0 && (is_outside(c, path) || !can_copy(p, c, BESIDE_HBA, path))) {
+    if (n_rules > 0 && is_outside(c, path)) {
         extra_files_set(&p->beside, BESIDE_ADOPTED_HBA, rules, strlen(rules));
         return take_lines(p, c, BESIDE_HBA, path, "", err);
     }
@@ -269,23 +269,49 @@ static bool take_failover_settings(struct plan *p, const struct config *c, const
     return good;
 }
 
+/* A missing file shows that there are no such rules only on the host that has the data directory. */
+static bool may_have_adopted_rules(const struct config *c, const char *adopted)
+{
+    char version[FILE_PATH_SIZE];
+
+    if (access(adopted, F_OK) == 0 || errno != ENOENT)
+        return true;
+    return config_reads_data_rules(c) &&
+           !(file_path(version, c->data_dir, "PG_VERSION") && access(version, F_OK) == 0);
+}
+
+static void report_adopted_rules(struct output *out, const struct config *c, const struct plan *p)
+{
+    char file[FILE_PATH_SIZE];
+    const struct plan_member *m = &p->members[0];
+    const char *adopted = config_find_adopted_rules(c, file), *said = plan_value(p, m, "pg_hba_file");
+    enum beside_kind copy = p->beside.files[BESIDE_HBA].original[0] != '\0' ? BESIDE_ADOPTED_HBA : BESIDE_HBA;
+    bool is_copied = p->beside.files[BESIDE_HBA].bytes != NULL && access(adopted, R_OK) == 0;
+
+    if (said != NULL && config_names_data_rules(plan_value_or_default(p, m, "data_dir"), said))
+        return;
+
+    if (!is_copied && may_have_adopted_rules(c, adopted))
+        output_notice(
+            out, text("%s does not get the rules that %s may have in \"%s\"", m->name, c->member, adopted),
+            "When it runs, compare the servers' rules with \"pgmesh hba\", and add those that it needs.");
+    else if (config_reads_data_rules(c) && plan_has_beside(p, m, copy))
+        output_notice(
+            out,
+            text("%s will not read the pg_hba.conf in its data directory, unlike %s", m->name, c->member),
+            text("It gets a copy of those rules in %s, beside its node.conf. Make later changes there.",
+                 beside_rows[copy].file));
+}
+
 /* Either difference could admit a client that the other servers refuse. */
 static void report_access(struct output *out, const struct config *c, const struct plan *p)
 {
-    const char *name = p->members[0].name;
-    bool has_own_file =
-        p->beside.files[BESIDE_HBA].original[0] != '\0' || p->beside.files[BESIDE_HBA].bytes == NULL;
-    enum beside_kind copy = has_own_file ? BESIDE_ADOPTED_HBA : BESIDE_HBA;
-
     if (c->pg_listen[0] != '\0' && strcmp(c->pg_listen, "*") != 0 && !is_said(p, "pg_listen"))
         output_notice(out,
-                      text("PostgreSQL on %s will listen on all addresses, unlike on %s", name, c->member),
+                      text("PostgreSQL on %s will listen on all addresses, unlike on %s", p->members[0].name,
+                           c->member),
                       "To restrict that, set pg_listen in its node.conf before you start it.");
-    if (config_reads_data_rules(c) && plan_has_beside(p, &p->members[0], copy))
-        output_notice(
-            out, text("%s will not read the pg_hba.conf in its data directory, unlike %s", name, c->member),
-            text("It gets a copy of those rules in %s, beside its node.conf. Make later changes there.",
-                 beside_rows[copy].file));
+    report_adopted_rules(out, c, p);
 }
 
 static void report_copies(struct output *out, const struct config *c, const struct plan *p)
