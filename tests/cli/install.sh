@@ -54,7 +54,7 @@ if [ "$(id -u)" = 0 ]; then
         }
         if [ -d other2/etc/db2 ]; then
             add_traced traced >/dev/null
-            for file in member.key node.conf roster etc var; do
+            for file in member.key node.conf roster etc var pgmesh.conf mounts.conf; do
                 verdict "an installed $file is flushed, so that it survives a power failure" grep -q "/traced.*/$file>" traced/flushes
             done
             text=$(add_traced failing -P "$PWD/failing/var/db2/roster" -e inject=fsync:error=EIO)
