@@ -11,6 +11,8 @@ cp -r orders/db1 etc/db1
 printf '%s\n' "pg_hba = 'host all all 10.0.0.0/8 scram-sha-256'" 'pg.max_connections = 300' 'priority = 7' 'answer_timeout = 4s' \
     "pg_listen = 'localhost,$net.1'" 'pg_port = 5433' 'pg_hba_file = more.conf' "copy_command = '$long'" >>etc/db1/node.conf
 if [ "$(id -u)" = 0 ]; then chown -R nobody: etc/db1/member.key etc/db1/pg.pass etc/db1/state; fi
+expect 'no such folder' 1 'could not open "nowhere/pg.pass"' "${add[@]/etc\/db1/nowhere}" "db6,database,fra,$net.11:7400" --out db6
+expect 'none named' 1 'needs the passwords of pgmesh'\''s roles' member add --root-key orders/root.key "${operator[@]}" "db6,database,fra,$net.11:7400" --out db6
 
 # No primary serves here, so a database gets no place in the record yet; its folder is made before that is asked for.
 data=$(grep '^data_dir = .*/orders$' etc/db1/node.conf)
@@ -119,6 +121,9 @@ rm managed-data/pg_hba.conf
 add_managed 61
 verdict 'nor are those of a data directory on another host' is_left_out 61
 mv managed-data/rules managed-data/pg_hba.conf
+printf '\n%s\n' '# Reject all other connections. Add new rules above this line.' 'host all all all reject' >shared/rules.conf
+add_managed 62
+verdict 'rules that adoption has disabled are not copied' eval '[ -s db62/pg_hba.conf ] && ! grep -rq former db62'
 rm shared/rules.conf
 add_managed 59
 verdict 'they are not copied without the pg_hba_file that comes before them' is_left_out 59
@@ -195,5 +200,3 @@ fi
 rm etc/db1/node.conf
 run "${add[@]}" "db5,database,fra,$net.10:7400" --out db5
 verdict "without settings the directory has the cluster's name" has "$data" db5
-expect 'no such folder' 1 'could not open "nowhere/pg.pass"' "${add[@]/etc\/db1/nowhere}" "db6,database,fra,$net.11:7400" --out db6
-expect 'none named' 1 'needs the passwords of pgmesh'\''s roles' member add --root-key orders/root.key "${operator[@]}" "db6,database,fra,$net.11:7400" --out db6

@@ -99,7 +99,4 @@ bool adopt_compare(const struct reading *r, const char *directory, struct proble
  * only the copy has (adopt_compare.c). */
 bool adopt_has_own_rules(const struct reading *r, enum beside_kind kind);
 
-/* What follows this line in the member's rules only hides an unused pg_hba.conf. */
-#define ADOPT_HBA_END "\n# Reject all other connections. Add new rules above this line.\n"
-
 #endif

@@ -7,6 +7,9 @@
 #include "mesh/cli/common/output.h"
 #include "mesh/io/util/file.h"
 
+/* What follows this line in the member's rules only hides an unused pg_hba.conf. */
+#define ADOPT_HBA_END "\n# Reject all other connections. Add new rules above this line.\n"
+
 /* Heap, n bytes and a NUL; NULL and a problem: a file cannot be read. */
 char *hba_read(const char *path, size_t *n, struct problem *err);
 /* Returns the number of the first of `lines` that equals `line` up to its line feed, or 0. */

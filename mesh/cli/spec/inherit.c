@@ -180,13 +180,14 @@ static bool take_rules(struct plan *p, const struct config *c, struct problem *e
 
     /* They can share the copy of pg_hba_file only if the new server is sure to read that copy. */
     hba_rules_digest(rules, &n_rules);
-    if (n_rules > 0 && is_outside(c, path)) {
-        extra_files_set(&p->beside, BESIDE_ADOPTED_HBA, rules, strlen(rules));
-        return take_lines(p, c, BESIDE_HBA, path, "", err);
-    }
+    bool needs_file = n_rules > 0 && is_outside(c, path);
+    bool good = take_lines(p, c, BESIDE_HBA, path, needs_file ? "" : rules, err);
 
-    bool good = take_lines(p, c, BESIDE_HBA, path, rules, err);
-    free(rules);
+    /* Rules that adoption has disabled would take effect on a host whose own pg_hba_file does not disable them. */
+    if (good && needs_file && strstr(p->beside.files[BESIDE_HBA].bytes, ADOPT_HBA_END) == NULL)
+        extra_files_set(&p->beside, BESIDE_ADOPTED_HBA, rules, strlen(rules));
+    else
+        free(rules);
     return good;
 }
 
