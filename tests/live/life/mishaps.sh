@@ -115,7 +115,12 @@ reload() { # name...: as systemctl reload
     local name
     for name in "$@"; do
         guarded "$name" || continue
-        if [ "${ROLE[$name]}" != database ]; then kill -HUP "${PID[$name]}"; else timeout 20 "$LIVE_BIN/pgmesh-guard" --reload "${PID[$name]}"; fi
+        if [ "${ROLE[$name]}" != database ]; then
+            kill -HUP "${PID[$name]}"
+        elif ! timeout 20 "$LIVE_BIN/pgmesh-guard" --reload "${PID[$name]}"; then
+            at_whole reload "$name" # A refusal is reported until the operator has reloaded again.
+            false
+        fi
     done >>"$work/log/steps.txt"
 }
 # shellcheck disable=SC2046
