@@ -236,6 +236,8 @@ step_replace() {
     local name id
     name=$(hosts_of "$1")
     id=$(field "$P" ".members[] | select(.name == \"$name\") | .id")
+    # After a quorum recovery there may be only two voters, and the loss of one would need another recovery.
+    [ "$(field "$P" '[.members[] | select(.vote)] | length > 2')" = true ] || return 1
     # The command refuses to give up the last base of a witness log.
     [[ -n $id && $(field "$P" .witness_log.last_base) != "$name" ]] && may_lose_host || return 1
     last_command=()
