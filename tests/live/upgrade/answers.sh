@@ -32,8 +32,11 @@ await_readiness() {
     must "$moment: the cluster is ready" await 90 eval 'settled 1 && logged ready.txt pgmesh_as wit1 ready'
 }
 
+has_seen_archive() { [ "$(field "$1" '.members[0].archived_until != null')" = true ]; } # member that is asked
+
 moment='new'
 await_readiness
+must "$moment: the archive has been examined" await 90 eval 'has_seen_archive db1 && has_seen_archive wit1'
 record_state
 through=db1 moment='new, on the primary' record status
 

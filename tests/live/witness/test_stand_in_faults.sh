@@ -90,6 +90,7 @@ case_full() {
     must 'the witness stands in' lose_standby
     sql "$leader" "SET synchronous_commit = local;
         SELECT pg_logical_emit_message(true, 'test', repeat('x', 1000000)) FROM generate_series(1, 70)" >/dev/null
+    must 'the log fills' await 30 eval '[ "$(field "$leader" .witness_log.obstacle)" = full ]'
     expect 'with a full log, strict mode waits' writes_stop
     fail_over
 }
