@@ -42,11 +42,10 @@ must '... which starts another agent' await 20 has_other_agent db1 "$agent"
 mend_disks db1
 must 'the cluster recovers' await 30 logged ready.txt pgmesh_as db2 ready
 
-# While the journal is writing a directory's block, nobody can create a file there.
+# On a stalled disk, whether a new file must wait depends on what the journal is writing. With this attribute it always must.
 agent=$(agent_of db1)
-touch "$work/db1/data/pgsql_tmp.hang"
+must 'changes of the data directory wait for the disk' chattr +D "$work/db1/data"
 stall_disks db1
-(sync "$work/db1/data/pgsql_tmp.hang" &>/dev/null &)
 (pgmesh_as db2 member maintenance db3 on &>"$work/log/maintenance.txt" &)
 must 'a change of the synchronous standbys hangs' await 20 grep -aq reload_void "$work/log/db1.log"
 expect '... and is not taken for drift' never 3 shows '.sync.members == []'
