@@ -60,6 +60,10 @@ if [ "$(id -u)" = 0 ]; then
             text=$(add_traced failing -P "$PWD/failing/var/db2/roster" -e inject=fsync:error=EIO)
             verdict 'a member that cannot be flushed is refused' grep -q "could not flush the member's files" <<<"$text"
             verdict 'and nothing of it is installed' [ -z "$(find failing/etc failing/var -mindepth 1)" ]
+            text=$(add_traced unsafe -P "$PWD/unsafe/etc/pgmesh.conf" -e inject=fsync:error=EIO || echo "status $?")
+            verdict 'a failure of the last flush is an error' grep -qx 'status 1' <<<"$text"
+            verdict 'which says how to start the member' grep -q 'The member is installed.*systemctl enable --now' <<<"$text"
+            verdict 'and that member is complete' cmp -s linked/member.key unsafe/etc/db2/member.key
         fi
     fi
     if id postgres >/dev/null 2>&1; then
