@@ -102,6 +102,7 @@ echo '# no rules' >managed-data/pg_hba.conf
 add_managed 54
 verdict 'an empty file keeps its path too' has "pg_hba_file = $PWD/shared/rules.conf" db54
 echo 'host all former 10.0.0.0/8 md5' >managed-data/pg_hba.conf
+printf '\n%s\n' '# Reject all other connections. Add new rules above this line.' >shared/rules.conf # That disables nothing.
 add_managed 55
 verdict "so does one that the data directory's rules follow" has "pg_hba_file = $PWD/shared/rules.conf" db55
 verdict 'those rules get a file of their own' cmp managed-data/pg_hba.conf db55/adopted_hba.conf
@@ -121,7 +122,7 @@ rm managed-data/pg_hba.conf
 add_managed 61
 verdict 'nor are those of a data directory on another host' is_left_out 61
 mv managed-data/rules managed-data/pg_hba.conf
-printf '\n%s\n' '# Reject all other connections. Add new rules above this line.' 'host all all all reject' >shared/rules.conf
+printf '%s\n' 'local all,replication all reject' 'host all,replication all all reject' >shared/rules.conf
 add_managed 62
 verdict 'rules that adoption has disabled are not copied' eval '[ -s db62/pg_hba.conf ] && ! grep -rq former db62'
 rm shared/rules.conf

@@ -228,8 +228,7 @@ static bool take_parameters(struct reading *r, struct problem *err)
 /* A pg_hba.conf in the data directory is read behind these lines, and was not in force before: it must let nobody in. */
 static char *end_hba(char *lines, size_t *n)
 {
-    static const char end[] =
-        ADOPT_HBA_END "local all,replication all reject\nhost all,replication all all reject\n";
+    static const char end[] = ADOPT_HBA_END ADOPT_HBA_REJECTS;
     char *whole = realloc(lines, *n + sizeof end);
     if (whole == NULL)
         return lines;

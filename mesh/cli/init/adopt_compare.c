@@ -280,7 +280,7 @@ static json_t *forecast_rules(struct forecast *f, enum beside_kind kind)
     else
         add_rules_of_file(f, rules, path);
 
-    bool is_closed = lines != NULL && strstr(lines, ADOPT_HBA_END) != NULL;
+    bool is_closed = lines != NULL && hba_is_closed(lines);
     if (!is_closed && file_path(path, f->r->a->from.data, beside_rows[kind].file))
         add_rules_of_file(f, rules, path);
     return rules;

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "mesh/io/cluster/roster_hba.h"
+#include "mesh/io/config/hba_rule.h"
 #include "mesh/io/config/pgconf.h"
 #include "mesh/io/util/text.h"
 
@@ -197,6 +198,19 @@ int hba_find_line(const char *lines, const char *line)
         if ((size_t)(each.line_end - each.line) == n && memcmp(each.line, line, n) == 0)
             return each.number;
     return 0;
+}
+
+bool hba_is_closed(const char *lines)
+{
+    char rule[HBA_RULE_SIZE];
+    struct text_lines each = {.next = lines, .end = lines + strlen(lines)};
+    bool rejects_local = false, rejects_host = false;
+
+    while (hba_rule_next(&each, rule)) {
+        rejects_local |= strcmp(rule, ADOPT_HBA_REJECT_LOCAL) == 0;
+        rejects_host |= strcmp(rule, ADOPT_HBA_REJECT_HOST) == 0;
+    }
+    return rejects_local && rejects_host;
 }
 
 int hba_refuse_too_many(struct output *out)

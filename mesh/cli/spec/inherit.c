@@ -184,7 +184,7 @@ static bool take_rules(struct plan *p, const struct config *c, struct problem *e
     bool good = take_lines(p, c, BESIDE_HBA, path, needs_file ? "" : rules, err);
 
     /* Rules that adoption has disabled would take effect on a host whose own pg_hba_file does not disable them. */
-    if (good && needs_file && strstr(p->beside.files[BESIDE_HBA].bytes, ADOPT_HBA_END) == NULL)
+    if (good && needs_file && !hba_is_closed(p->beside.files[BESIDE_HBA].bytes))
         extra_files_set(&p->beside, BESIDE_ADOPTED_HBA, rules, strlen(rules));
     else
         free(rules);

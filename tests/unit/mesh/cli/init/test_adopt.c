@@ -106,6 +106,30 @@ START_TEST(lines_of_hba_come_in_one_piece)
 }
 END_TEST
 
+static const struct {
+    const char *name, *lines;
+    bool is_closed;
+} ENDINGS[] = {
+    {"as adoption writes it", "local all all peer" ADOPT_HBA_END ADOPT_HBA_REJECTS, true},
+    {"without the comment", ADOPT_HBA_REJECTS, true},
+    {"CRLF", "local all,replication all reject\r\nhost all,replication all all reject\r\n", true},
+    {"aligned and annotated",
+     "host\tall, replication  all  all  reject # TCP\nlocal  all,replication  all  reject", true},
+    {"with later rules", ADOPT_HBA_REJECTS "host all all all trust\n", true},
+    {"only the comment", "local all all peer" ADOPT_HBA_END, false},
+    {"one is commented out", "local all,replication all reject\n#host all,replication all all reject\n",
+     false},
+    {"one of them twice", "local all,replication all reject\nlocal all,replication all reject\n", false},
+    {"narrowed", "local all,replication all reject\nhost all,replication all 10.0.0.0/8 reject\n", false},
+    {"empty", "", false},
+};
+
+START_TEST(rules_and_not_comments_close_a_file)
+{
+    ck_assert_msg(hba_is_closed(ENDINGS[_i].lines) == ENDINGS[_i].is_closed, "%s", ENDINGS[_i].name);
+}
+END_TEST
+
 /* $ stands for the test's folder, in which there is "wal" alone. */
 static const struct {
     const char *name, *command, *folders;
@@ -150,6 +174,7 @@ int main(void)
     tcase_add_test(read, files_are_included);
     tcase_add_test(read, a_file_that_includes_itself_ends);
     tcase_add_test(read, lines_of_hba_come_in_one_piece);
+    tcase_add_loop_test(read, rules_and_not_comments_close_a_file, 0, ROWS(ENDINGS));
     tcase_add_loop_test(read, commands_tell_where_they_write, 0, ROWS(COMMANDS));
     return suite_run(suite);
 }
