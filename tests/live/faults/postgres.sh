@@ -200,13 +200,20 @@ begin_other_major() {
 }
 end_other_major() { major_of "$PG_BIN" >"$work/$2/data/PG_VERSION"; }
 
+crashed_candidates=()
 begin_second_failure() {
+    local candidate
     remember_logs "$2" "$3"
-    stuck=$2
     crash_now "$1"
-    stuck=$(promoting "$2" "$3") && crash_now "$stuck"
+    candidate=$(promoting "$2" "$3") || return 1
+    crashed_candidates+=("$candidate")
+    crash_now "$candidate"
 }
-end_second_failure() { start_again "$1" "$stuck"; }
+end_second_failure() {
+    local crashed=("$1" "${crashed_candidates[@]}")
+    crashed_candidates=()
+    start_again "${crashed[@]}"
+}
 pg_ctl_by_hand() { # name, arguments
     (cd / && exec ${HOST_ENTER[$1]:+"${HOST_ENTER[$1]}"} setpriv --reuid=postgres --regid=postgres --init-groups "$PG_BIN/pg_ctl" \
         -D "$work/$1/data" "${@:2}")

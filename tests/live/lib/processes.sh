@@ -40,6 +40,7 @@ is_dead() { [ -z "$(pids_of "$1")" ]; } # name
 crash_now() { # name...: every process of the host, at once; who measures does not wait for the last one to be gone
     local name
     for name in "$@"; do
+        [ -n "$name" ] || { say 'an empty name would crash every host'; return 1; }
         if [ -n "$cgroup" ] && [ -d "$cgroup/$name" ]; then
             echo 1 >"$cgroup/$name/cgroup.kill"
         else
@@ -50,7 +51,7 @@ crash_now() { # name...: every process of the host, at once; who measures does n
 }
 crash() { # name...
     local name
-    crash_now "$@"
+    crash_now "$@" || return 1
     for name in "$@"; do await 10 is_dead "$name" || return 1; done
 }
 
