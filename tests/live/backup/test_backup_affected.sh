@@ -11,8 +11,8 @@ member wit1 witness lux
 mkdir "$work/db2" && mount -t tmpfs -o size=1g,mode=755 none "$work/db2" # A test restore crawls on a busy disk.
 pgbackrest_configure db1 db2
 install -d -o postgres "$work/offsite" "$work/by-hand"
-options="compress-type=lz4\njob-retry=0\nrepo1-bundle=y\nrepo1-bundle-limit=128KiB\nrepo1-retention-full=1\nrepo2-path=$work/offsite\nrepo2-bundle=y"
-sed -i "s|^start-fast=y\$|&\n$options|" "$work"/db[12]/pgbackrest.conf
+repository_options="compress-type=lz4\njob-retry=0\nrepo1-bundle=y\nrepo1-bundle-limit=128KiB\nrepo1-retention-full=1\nrepo2-path=$work/offsite\nrepo2-bundle=y"
+sed -i "s|^start-fast=y\$|&\n$repository_options|" "$work"/db[12]/pgbackrest.conf
 pgbackrest_blind db1 2
 live_cluster "${with_pgbackrest[@]}" --primary db1 --set lease=2s --set initdb_options=--wal-segsize=1
 begin_with_db1 1

@@ -9,16 +9,16 @@ if ! side_by_side; then
     exit 0
 fi
 
-options='--wal-segsize=64 --no-data-checksums --encoding=LATIN1 --locale=C --lc-time=POSIX --text-search-config=german'
+initdb_options='--wal-segsize=64 --no-data-checksums --encoding=LATIN1 --locale=C --lc-time=POSIX --text-search-config=german'
 if grep -qa libicu "$work/pg/$PG_OLD/bin/postgres" && grep -qa libicu "$work/pg/$PG_NEW/bin/postgres"; then
-    options+=' --locale-provider=icu --icu-locale=de-DE'
-    [ "$PG_OLD" -lt 16 ] || options+=' --icu-rules=&z<a'
+    initdb_options+=' --locale-provider=icu --icu-locale=de-DE'
+    [ "$PG_OLD" -lt 16 ] || initdb_options+=' --icu-rules=&z<a'
 fi
-say "from PostgreSQL $PG_OLD to $PG_NEW, with $options"
+say "from PostgreSQL $PG_OLD to $PG_NEW, with $initdb_options"
 member db1 database fra
 member db2 database ams
 member wit1 witness lux
-live_cluster --set lease=2s --set "initdb_options=$options"
+live_cluster --set lease=2s --set "initdb_options=$initdb_options"
 begin_with_db1 1
 
 upgrade() { logged upgrade.txt pgmesh_as db1 upgrade --node "$work/mesh/db1/node.conf" --root-key "$work/mesh/root.key" "$@"; }
@@ -36,7 +36,7 @@ sql db1 'CREATE TABLE letters (letter text PRIMARY KEY); INSERT INTO letters VAL
 before=$(describe db1)
 
 must 'the cluster is upgraded' upgrade --to "$PG_NEW"
-[[ $options != *icu-rules* ]] || expect 'what pg_upgrade loses is named' log_matches upgrade.txt 'ICU rules of template0'
+[[ $initdb_options != *icu-rules* ]] || expect 'what pg_upgrade loses is named' log_matches upgrade.txt 'ICU rules of template0'
 must 'the standby follows' await 180 both_run "$PG_NEW"
 for name in db1 db2; do expect "$name has what initdb was given" is_unchanged "$name"; done
 
