@@ -33,8 +33,14 @@ expect 'for the standby that is level' await 10 primary_is db3
 widen db1
 must 'the others follow that one' await 90 settled 2
 
+# The switchover waits for a silent target exactly as long as that target takes to notice. If the connection breaks at the
+# moment of the command, chance decides which is first, and the primary may be stopped in vain.
+is_silent_for_a_second() { # primary, standby
+    [ "$(sql "$1" "SELECT count(*) FROM pg_stat_replication WHERE client_addr = '${ADDRESS[$2]}' AND reply_time > now() - '1s'::interval")" = 0 ]
+}
 since=$(clock)
 in_net db1 iptables -A INPUT -p tcp --sport 5432 -j DROP
+must 'a connection breaks' await 10 is_silent_for_a_second db3 db1
 expect 'a standby whose connection has just broken is refused' refuses 'cannot switch over to db1' pgmesh_as app switchover --to db1 --warm 0
 heal db1
 must 'it streams again' await 60 settled 2
