@@ -72,6 +72,9 @@ serve payments payments degraded 15
 serve off orders '' 16 "$work/beside" wit2
 serve clusters orders healthy 17 "$work/clusters"
 
+# pgmesh-http asks for the last hour only after its member has answered, and the page reads it only every 10 s.
+has_last_hour() { curl -s -m 5 "http://$net.$1:8008/course" | jq -e '[.wal_bytes[] | numbers] | length > 100'; }
+result 'healthy: the last hour is resumed' await has_last_hour 11
 look healthy 11 healthy "green, and says so in a word=document.getElementById('banner').className === 'good' && $(says headline '✓ healthy')" \
     "who would take over=$(says sentence 'If db1 died now: ') && $(says sentence '0 bytes at risk')" \
     "each outage=$(says changes 'outage ') && $(says changes 'none (proven)')" \
