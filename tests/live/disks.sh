@@ -62,6 +62,9 @@ move_votes_to_disks() { # host...
 # The file system shuts down without flushing its log (FS_IOC_SHUTDOWN), so every write that was not flushed is lost.
 cut_power() { # member...
     local name device
+    for name in "$@"; do
+        [[ $(findmnt -n -o SOURCE --mountpoint "$work/$name") == /dev/loop* ]] || { say "\"$name\" has no disk of its own"; return 1; }
+    done
     crash_now "$@"
     python3 -c 'import fcntl, os, struct, sys
 for place in sys.argv[1:]: fcntl.ioctl(os.open(place, os.O_RDONLY), 0x8004587D, struct.pack("I", 2))' "${@/#/$work/}" || return 1
