@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Types the recipes of docs/guides/backup.md for a standby and for a repository host, with real pgBackRest and OpenSSH. Each recipe
 # must give a backup at the first attempt, also right after a failover.
-# LONG
+# DEEP
 # LIMIT: 360
 # DISK: pgmesh takes a folder below /dev for one of the system.
 . "$(dirname "$0")/../lib.sh"

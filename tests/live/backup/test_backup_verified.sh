@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A test restore is judged by its result, with Barman, a tablespace and a streamed archive. Neither it nor copy_command can
 # change the files of the standby, whose data directory is a mount point and which has the packaged unit's system call filter.
+# DEEP
 # LIMIT: 360
 # DISK: Barman creates files in /dev/shm, so the servers must not be there.
 . "$(dirname "$0")/../lib.sh"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The rows for a directory and for Barman in docs/runbooks/restore.md, with real OpenSSH: a new cluster has the last row that the
 # archive received.  test_restore_listed.sh has the row for pgBackRest.
-# LONG
+# DEEP
 # LIMIT: 420
 if [ -z "${OWN_MOUNTS:-}" ] && unshare --mount true 2>/dev/null; then
     OWN_MOUNTS=1 exec unshare --mount --propagation slave "$BASH" "$0" "$@"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Twenty application hosts with PgBouncer that are no members: two relays tell them of a switchover that fails no transaction, of a failover, and of what they
 # missed while their site was cut off; one relay hangs, then the other one dies. PostgreSQL has no session more for them.
-# LONG
+# DEEP
 # LIMIT: 300
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/../pooler.sh"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A thousand cluster-wide pg_hba rules reach every server, also one that was down, and can be changed like a few.
 # So do 500 parameters.
+# DEEP
 . "$(dirname "$0")/../lib.sh"
 live_begin hba_long
 member db1 database fra

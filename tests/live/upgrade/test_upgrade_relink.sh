@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# LONG
+# DEEP
 # LIMIT: 900
 # Standbys keep their table files through major upgrades that follow a failover and each other, while an application writes. A standby that
 # lags or lacks a file is cloned instead, and with --link so is one that keeps the old data for a rollback.
