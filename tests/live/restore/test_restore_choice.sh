@@ -97,10 +97,13 @@ must 'the rebuild ends' await 60 grep -qaE 'goal_failed| restored ' "$work/log/d
 expect 'a segment that pgBackRest cannot read is not the end of the archive' \
     grep -qa "goal_failed.*the archive has ${last%%-*}" "$work/log/db1.log"
 
-rm "$work"/repository/archive/orders/*/*/"$last"
+# The last timeline usually has one segment, but may have more.
+segments=("$work"/repository/archive/orders/*/*/"${last:0:8}"*.lz4)
+oldest=${segments[0]##*/}
+rm "${segments[@]}"
 crash db1
 rebuild latest "--set=$sound"
 must 'the next rebuild ends' await 60 grep -qaE 'goal_failed| restored ' "$work/log/db1.log"
 expect 'nor is discarded WAL replayed for a timeline without segments' \
-    grep -qa "goal_failed.*into discarded WAL, because the archive lacks ${last%%-*}" "$work/log/db1.log"
+    grep -qa "goal_failed.*into discarded WAL, because the archive lacks ${oldest%%-*}" "$work/log/db1.log"
 exit "$failed"
