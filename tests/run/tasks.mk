@@ -140,7 +140,7 @@ ansible-story-test: ## the Ansible role edits a cluster under writes: settings, 
 
 container-test: container ## a cluster of containers: made, joined, its primary's container killed under writes
 	$(Q)packaging/install-deps.sh container
-	+$(Q)$(MAKE) --no-print-directory live-build
+	+$(Q)$(MAKE) --no-print-directory all live-build
 	$(Q)tests/packages/test-container.sh
 
 kube-test: container ## the Helm chart in a real Kubernetes: its guide, and lost pods, nodes and volumes under writes
