@@ -201,13 +201,15 @@ subscribe_to_feed() {
 }
 # As docs/guides/logical-replication.md has it, both at first and after the slot was lost.
 subscribe_to_cluster() {
-    local options=''
+    local options='' name
     [ "$(<"$work/other-server/data/PG_VERSION")" -lt 17 ] || options='WITH (failover = true)'
     if is_true other-server 'SELECT count(*) > 0 FROM pg_subscription'; then
         sql other-server 'ALTER SUBSCRIPTION payments DISABLE; ALTER SUBSCRIPTION payments SET (slot_name = NONE)'
         sql other-server 'DROP SUBSCRIPTION payments; TRUNCATE payments'
-        sql "$P" "SELECT pg_terminate_backend(active_pid, 5000), pg_drop_replication_slot(slot_name) FROM pg_replication_slots
-            WHERE slot_type = 'logical'" app >/dev/null
+        for name in "$P" $(hosts_of standbys); do
+            sql "$name" "SELECT pg_terminate_backend(active_pid, 5000), pg_drop_replication_slot(slot_name) FROM pg_replication_slots s
+                WHERE slot_type = 'logical' AND NOT (pg_is_in_recovery() AND to_jsonb(s) @> '{\"synced\": true}')" app >/dev/null
+        done
     fi
     sql other-server "CREATE SUBSCRIPTION payments CONNECTION '$(all_databases)' PUBLICATION payments $options" 2>>"$work/log/steps.txt"
 }
