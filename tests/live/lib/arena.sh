@@ -179,9 +179,10 @@ disks_possible() {
     (disk probe.image 32 "$work/disk/probe" && umount "$work/disk/probe") >/dev/null 2>&1 || disks=0
     rm -f "$work/disk/probe.image"
 }
+# The images are sparse. If they could not all be filled, every disk would fail at once, without a step that asked for it.
 disks_make() {
     local name
-    [ "$disks" = 0 ] || mount -t tmpfs -o size=6g pgmesh-test "$work/disk" || disks=0
+    [ "$disks" = 0 ] || mount -t tmpfs -o "size=$((${#MEMBERS[@]} * (1500 + 48)))m" pgmesh-test "$work/disk" || disks=0
     [ "$disks" = 0 ] || disks_possible
     [ "$disks" = 1 ] && { : <>/dev/fuse; } 2>/dev/null || slow_disks=0
     for name in $(databases); do
