@@ -14,6 +14,7 @@
 #     --print             only prints the steps of the seed
 #     --tries N           replays that shrinking a failure may take (12); 0: it is not shrunk
 #     --ignore a,b        judges that stay silent, to look beyond faults that are known
+#     --every-judge       fails unless each judge has decided, if need be in life/every-judge.steps; an hour of all steps implies it
 #     --programs DIR      the programs of another build, which must include `make live-build`; 0.5 needs POOLER_ROUTES=1
 #
 # A seed fixes the steps but not the machine's timing, so a replay may get another answer.
@@ -28,7 +29,7 @@ usage() { sed -n '2,/^set /{/^set /d;s/^# \{0,1\}//;p}' "$0"; }
 refuse() { echo "life.sh: $1" >&2; exit 2; }
 # Without a trap, bash goes on if the command that it was waiting for survives the signal.
 trap 'echo "life.sh: interrupted" >&2; exit 130' INT
-seed=$(date +%s) lives=1 seconds='' episodes=8 tries=12 mode=draw file='' only='' fixed=()
+seed=$(date +%s) lives=1 seconds='' episodes=8 tries=12 mode=draw file='' only='' fixed=() every_judge=0
 while [ $# -gt 0 ]; do
     case $1 in
         --seed | --lives | --seconds | --episodes | --tries | --with | --replay | --shrink | --programs | --ignore | --only)
@@ -49,6 +50,7 @@ while [ $# -gt 0 ]; do
             ;;
         --ignore) export LIFE_IGNORED=$2; shift ;;
         --only) only=$2; shift ;;
+        --every-judge) every_judge=1 ;;
         --print) mode=print ;;
         --list) grep -h '^[a-z]\|^# *NAME |' "$LIFE/steps.txt" "$LIFE/../faults.txt"; exit ;;
         -h | --help) usage; exit ;;
@@ -121,16 +123,25 @@ run() { # name, plan
     return 1
 }
 
-# A judge that never had anything to decide proves nothing. An hour of all steps must give each of them something.
-count_decisions() {
-    local judge count idle=''
+count_decisions() { # sets idle
+    local judge count
+    idle=''
     touch "$LIFE_DECISIONS"
     echo '# How often each judge decided:'
     while read -r judge; do
         count=$(grep -cx "$judge" "$LIFE_DECISIONS") || [[ ,${LIFE_IGNORED:-}, == *",$judge,"* ]] || idle+=" $judge"
         printf '#     %-20s %d\n' "$judge" "$count"
     done < <(grep -hv '^ *#' "$LIFE"/*.sh | grep -oE '\b(object|demand) [a-z-]+ ' | cut -d' ' -f2 | sort -u)
-    [ -n "$idle" ] && [ "$SECONDS" -ge 3600 ] && [ -z "$only${fixed[*]}" ] || return 0
+}
+
+# A judge that never had anything to decide proves nothing. Some need a rare draw, such as a failover that loses rows.
+reach_idle_judges() {
+    local status=0
+    echo "# No random step has reached these judges:$idle"
+    run life-every-judge "$LIFE/every-judge.steps" || status=1
+
+    count_decisions
+    [ -n "$idle" ] || return "$status"
     echo "not ok life: these judges never decided:$idle"
     return 1
 }
@@ -149,5 +160,7 @@ for ((; lives > 0 && SECONDS < ${seconds:-SECONDS + 1}; lives--, seed++)); do
     echo "# seed $seed"
     run "life-$seed" "$scratch/plan" || failed=1
 done
-count_decisions || failed=1
+count_decisions
+[[ $SECONDS -lt 3600 || -n $only${fixed[*]} ]] || every_judge=1
+[[ $every_judge == 0 || -z $idle ]] || reach_idle_judges || failed=1
 exit "$failed"

@@ -51,7 +51,7 @@ for step in switchover 'switchover db9' 'wait abc' 'backup now' cable-cut fault 
 done
 printf 'cluster\nrepair' >"$plan"
 expect 'the last line needs no newline' check_plan "$plan"
-for kept in "$LIFE"/kept/{,deep/}*.steps; do
+for kept in "$LIFE"/{,kept/,kept/deep/}*.steps; do
     expect "${kept##*/} can be replayed" check_plan "$kept"
 done
 exit "$failed"
