@@ -21,6 +21,7 @@ export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct 2>/dev/n
 mkdir -p "$out"
 out=$(cd "$out" && pwd)
 root=$out/root
+libraries=/usr/lib/x86_64-linux-gnu
 modules=(virtio_pci virtio_mmio virtio_blk virtio_scsi virtio_net virtio-rng sd_mod sr_mod ata_piix ata_generic isofs vfat nls_cp437 nls_ascii
          hv_vmbus hv_netvsc hv_storvsc pci-hyperv mana xen-blkfront xen-netfront xen-scsifront vmxnet3 vmw_pvscsi ixgbevf ena gve
          button evdev hv_utils hyperv-keyboard)
@@ -53,14 +54,19 @@ kernel() {
     depmod -b "$out/kernel" "$release"
 }
 
-# A program with every library that it is linked with.
+# A program with every library that it is linked with. Debian's are preferred to those that a newer compiler has brought
+# along. The image has no ld.so.conf, so they all go where its loader looks by itself.
 install_program() { # program, where
-    local library
+    local name arrow library
     install -D -m 755 "$1" "$root$2"
-    { ldd "$1" 2>/dev/null || :; } | sed -n 's/.*=> \(\/[^ ]*\) .*/\1/p; s/^[[:space:]]*\(\/[^ ]*ld-[^ ]*\) .*/\1/p' |
-        while read -r library; do
-            [ -e "$root$library" ] || install -D -m 755 "$(readlink -f "$library")" "$root$library"
-        done
+
+    LD_LIBRARY_PATH=$libraries ldd "$1" | while read -r name arrow library _; do
+        if [ "$arrow" = '=>' ]; then
+            install -D -m 755 "$library" "$root$libraries/$name"
+        elif [[ $name = /* ]]; then
+            install -D -m 755 "$name" "$root$name"
+        fi
+    done
 }
 install_modules() {
     local module path

@@ -9,9 +9,11 @@ must 'the image is built (make appliance)' [ -s "$new_image" ]
 release=$("$LIVE_ROOT/tests/released.sh")
 old_image=$LIVE_ROOT/build/appliance/${release##*/}/pgmesh-witness.iso
 
+# The image of 0.6 finds no library that lies outside of Debian's directories, as those of a newer compiler may.
 build_old_image() {
     [ -s "$old_image" ] ||
-        with_network env -u PGMESH_BUILD SOURCE_DATE_EPOCH="$EPOCHSECONDS" "$release/packaging/appliance/build.sh" "${old_image%/*}"
+        with_network env -u PGMESH_BUILD SOURCE_DATE_EPOCH="$EPOCHSECONDS" LD_LIBRARY_PATH=/usr/lib/x86_64-linux-gnu \
+            "$release/packaging/appliance/build.sh" "${old_image%/*}"
 }
 # The seed stays attached, with the vote file that "pgmesh init" wrote.
 boot() { # image
