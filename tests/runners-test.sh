@@ -108,9 +108,11 @@ for name in {a..l}; do cp "$work/tree/tests/live/area"/test_{z,"$name"}.sh; done
 echo '# DIVIDED' >>"$work/tree/tests/live/area/test_a.sh"
 for share in {17..26}; do "${live[2]}" --share "$share"; done | sed -n 's/^# took .*test_\(.\)\.sh$/\1/p' | sort | tr -d '\n' >"$work/end"
 expect 'ten shares run each deep test once, and a divided one in each' [ "$(<"$work/end")" = aaaaaaaaaabcdefghijklz ]
-echo 'test_b.sh 20' >>"$work/tree/tests/live/durations.txt"
+printf 'test_b.sh 20\ntest_c.sh 900\n' >>"$work/tree/tests/live/durations.txt"
+LIVE_JOBS=1 counted '2 passed, 0 failed' 'the share of a long test' "${live[@]}" --share 0
+expect 'it gets no further test' order_is 'c a'
 LIVE_JOBS=1 counted '5 passed, 0 failed' 'the regular tests with a share' "${live[@]}" --rest --share 2
-expect 'they form one queue' order_is 'a d y b x'
+expect 'they form one queue' order_is 'a e y b x'
 sed -i '$a echo "# share of ${0##*_}: $LIVE_SHARE."' "$work/tree/tests/live/area"/test_{a,x}.sh
 "${live[2]}" --rest --share 2 | grep '^# share' | sort | paste -sd ' ' >"$work/end"
 expect 'only a divided test learns of the share' ends_with '# share of a.sh: 2. # share of x.sh: .'

@@ -141,12 +141,26 @@ sort_longest_first() { # files on stdin
     while read -r test; do echo "$(duration_of "$test") $test"; done | sort -k 1,1nr -k 2 | cut -d ' ' -f 2
 }
 
+# Each test goes to the share that is the shortest so far, so that no commit's run takes much longer than another's.
+deal_share() { # files on stdin, the longest first
+    local test share shortest seconds=(0 0 0 0 0 0 0 0 0 0)
+    while read -r test; do
+        shortest=0
+        for share in "${!seconds[@]}"; do
+            [ "${seconds[share]}" -ge "${seconds[shortest]}" ] || shortest=$share
+        done
+
+        seconds[shortest]=$((seconds[shortest] + $(duration_of "$test")))
+        [ "$shortest" != $((LIVE_SHARE % 10)) ] || echo "$test"
+    done
+}
+
 # A test that says `# DIVIDED` is too long for one share. It runs in each, and takes its own tenth with take_share.
 choose_share() {
     local deep
     mapfile -t deep < <(choose_set deep tests/live/*/test_*.sh | sort_longest_first)
     grep -lx '# DIVIDED' "${deep[@]}"
-    grep -Lx '# DIVIDED' "${deep[@]}" | take_share
+    grep -Lx '# DIVIDED' "${deep[@]}" | deal_share
 }
 
 # The clients, checkers and fault injectors stay those of this tree, because the tests are written for them.
