@@ -82,18 +82,17 @@ touch "$work/bench.over"
 logins_succeeded() { wait "$logins" || { say "$(tail -n 2 "$work/log/logins.txt")"; false; }; }
 expect 'no new login failed' logins_succeeded
 kill -ALRM "$pgbench" "$guest_bench" || :
-ended=true
-for process in "$pgbench" "$guest_bench"; do wait "$process" || ended=false; done
-expect 'and ended well' "$ended"
-none_failed() { # log, rows
-    say "pgbench: $(grep -iE -m 3 'aborted|error|fatal|^number of (failed )?transactions' "$1" | paste -sd ';')"
-    ! grep -qiE 'aborted|error|fatal' "$1" && grep -q '^number of failed transactions: 0 ' "$1" &&
-        grep -qx "number of transactions actually processed: $2" "$1"
+exits=()
+for process in "$pgbench" "$guest_bench"; do wait "$process" && exits+=(0) || exits+=($?); done
+none_failed() { # exit status, log, rows
+    say "pgbench ended with $1: $(grep -iE -m 3 'aborted|error|fatal|^number of (failed )?transactions' "$2" | paste -sd ';')"
+    [ "$1" = 0 ] && ! grep -qiE 'aborted|error|fatal' "$2" && grep -q '^number of failed transactions: 0 ' "$2" &&
+        grep -qx "number of transactions actually processed: $3" "$2"
 }
 say "stalls of a writer through the pooler, in ms: ${figures[*]}; of one past it: ${past[*]}"
-expect 'of all transactions none failed, and each is there once' none_failed "$work/log/pgbench.txt" \
+expect 'of all transactions none failed, and each is there once' none_failed "${exits[0]}" "$work/log/pgbench.txt" \
     "$(sql "$(primary)" 'SELECT count(*) FROM pgbench_history' app)"
-expect 'nor in the database that * leads' none_failed "$work/log/pgbench-guest.txt" \
+expect 'nor in the database that * leads' none_failed "${exits[1]}" "$work/log/pgbench-guest.txt" \
     "$(sql "$(primary)" 'SELECT count(*) FROM notes' "$guest")"
 expect 'the writer met no error' eval '! grep -q "^lost\|^fail" "${WRITER_LOGS[0]}"'
 expect 'no pause is left' not paused
@@ -207,3 +206,4 @@ grep -q ' db[123]$' "$work/log/pooled.acks" || not_ok 'the log tells who answere
 sql "$(primary)" "DELETE FROM ledger WHERE id = (SELECT min(id) FROM ledger)" app
 planted() { ! nothing_lost "$(primary)" >/dev/null && grep -q '^missing: row 1, acknowledged by db' "$work/log/checker.txt"; }
 expect 'a planted loss is reported' planted
+WRITER_LOGS=() # After a failure the ledger is checked once more, and the planted loss must not pass for a real one.
