@@ -131,12 +131,20 @@ judge_physical() {
 
 # ---- calm --------------------------------------------------------------------------------------------------------------
 
+FOREIGN_TIMELINE='archive contains a timeline that is not in'
+
 has_skipped_timeline() {
     is_true "$P" "SELECT count(*) < $TIMELINE_SQL - 1 FROM
         regexp_matches(pg_read_file('pg_wal/' || left(pg_walfile_name(pg_current_wal_lsn()), 8) || '.history'), '^[0-9]', 'gn')"
 }
 cannot_read_archive() {
     is_true "$P" "SELECT current_setting('restore_command') = '' AND current_setting('archive_command') NOT LIKE '%pgbackrest%'"
+}
+# A standby that is promoted by hand can archive its history file in the moment before it is killed.
+has_foreign_timeline() {
+    local next
+    next=$(sql "$P" "SELECT lpad(upper(to_hex($TIMELINE_SQL + 1)), 8, '0')") || return 1
+    grep -qs ' promoted_by_hand ' "$work"/log/db*.log && find "$work/repository/" -name "$next.history*" | grep -q .
 }
 # Some findings are true of a repaired cluster. Each is excused only while PostgreSQL or the disk confirms it.
 is_true_of_cluster() { # finding
@@ -146,6 +154,7 @@ is_true_of_cluster() { # finding
         *logical*slot*) is_true "$P" "SELECT count(*) > 0 FROM pg_replication_slots s WHERE slot_type = 'logical' AND
             NOT coalesce((to_jsonb(s)->>'failover')::bool, false)" ;;
         *'lack a timeline history file'*) has_skipped_timeline && cannot_read_archive ;;
+        *"$FOREIGN_TIMELINE"*) has_foreign_timeline ;;
         *) return 1 ;;
     esac
 }
@@ -159,4 +168,14 @@ is_calm() {
         is_true_of_cluster "$finding" || return 1
     done < <(jq -r '.findings[]' <<<"$answer")
 }
-judge_calm() { demand calm 60 is_calm; }
+warns_of_foreign_timeline() { [[ $(ask "$P" ready --output json) == *"$FOREIGN_TIMELINE"* ]]; }
+# The warning advises a switchover, without which a later restore would follow that timeline.
+judge_calm() {
+    demand calm 60 is_calm && warns_of_foreign_timeline || return 0
+
+    say '  following the hint: switch over'
+    operate switchover --to "$S"
+    judge_whole || return 0
+    evidence='a switchover does not end the warning of a foreign timeline'
+    demand calm 30 not warns_of_foreign_timeline && demand calm 60 is_calm
+}
