@@ -1,5 +1,5 @@
 /* Operators' commands: who executes them, what is refused and in which words. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "mesh/core/consensus/proposer.h"
 #include "mesh/core/state/right.h"
 #include "tests/unit/support/rig_rows.h"

@@ -1,5 +1,5 @@
 /* What operators plan, and the record keeps: restarts in turn, orders for a given time, maintenance. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "tests/unit/support/rig_work.h"
 #include "tests/unit/support/suite.h"
 #include "mesh/core/commands/successor.h"

@@ -1,5 +1,5 @@
 /* The planned switchover step by step: what is waited for and for how long, and what undoes it. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/core.h"
 #include "mesh/core/state/members.h"

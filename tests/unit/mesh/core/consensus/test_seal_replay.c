@@ -1,5 +1,5 @@
 /* Seals of standbys that have not replayed their WAL: who gets them, what they count for, who is proposed, and when. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "tests/unit/support/takeover_base.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
 /* When db3 streams through db2, in a region of their own, and when it returns to the primary. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "mesh/core/primary/cascade.h"
 #include "mesh/core/state/members.h"
 #include "tests/unit/support/rig_rows.h"

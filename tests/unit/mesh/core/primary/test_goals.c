@@ -1,5 +1,5 @@
 /* What PostgreSQL should be doing: role, record and what the hand reports, to a goal. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 

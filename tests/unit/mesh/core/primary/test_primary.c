@@ -1,5 +1,5 @@
 /* The primary: when it is ready, when it gives its term up, when it starts PostgreSQL again. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "mesh/core/state/statement.h"
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"

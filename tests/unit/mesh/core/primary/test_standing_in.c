@@ -1,5 +1,5 @@
 /* When a witness is listed and receives WAL, and what older programs see of that.  The simulator has the failovers. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "mesh/core/state/log_view.h"
 #include "tests/unit/support/rig_log.h"
 

@@ -1,5 +1,5 @@
 /* Changing the sync set: joint, in force, caught up, and only then away from the old one; or back. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "tests/unit/support/rig_rows.h"
 #include "tests/unit/support/suite.h"
 

@@ -1,5 +1,5 @@
 /* A bad day, as one core sees it: what it waits for, and what it tells the others. */
-// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c
+// LINK: tests/unit/support/rig.c tests/unit/support/rig_word.c tests/sim/sign_sim.c
 #include "mesh/core/consensus/heartbeat.h"
 #include "mesh/core/consensus/takeover.h"
 #include "mesh/core/primary/sick_standbys.h"

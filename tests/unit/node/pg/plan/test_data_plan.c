@@ -299,18 +299,25 @@ static enum data_action run_plans(struct run *r)
 
 /* ---- the search ---- */
 
+/* The states with the same disk form a list, so that a search is short.  Numbers start at 1, and 0 ends a list. */
+enum { CONTENTS_KINDS = LINKED + 1, DISK_FLAGS = 4 };
+static int last_with_disk[CONTENTS_KINDS][CONTENTS_KINDS][CONTENTS_KINDS][1 << DISK_FLAGS];
+static int earlier_with_disk[STATES_MAX];
+
 static void remember(const struct state *s)
 {
-    for (int i = n_states - 1; i >= 0; i--) {
-        const struct disk *a = &states[i].disk, *b = &s->disk;
-        if (a->root == b->root && a->fresh == b->fresh && a->kept == b->kept &&
-            a->is_half_moved == b->is_half_moved && a->is_wal_saved == b->is_wal_saved &&
-            a->is_local_saved == b->is_local_saved && a->has_back == b->has_back &&
-            is_same_record(&states[i].record, &s->record))
+    const struct disk *d = &s->disk;
+    int flags = d->is_half_moved | d->is_wal_saved << 1 | d->is_local_saved << 2 | d->has_back << 3;
+    int *last = &last_with_disk[d->root][d->fresh][d->kept][flags];
+
+    for (int number = *last; number != 0; number = earlier_with_disk[number - 1])
+        if (is_same_record(&states[number - 1].record, &s->record))
             return;
-    }
+
     ck_assert_int_lt(n_states, STATES_MAX);
+    earlier_with_disk[n_states] = *last;
     states[n_states++] = *s;
+    *last = n_states;
 }
 
 /* Runs with the first `depth` faults of `pattern`, and then with one more at each later point. */
@@ -357,9 +364,10 @@ static void visit_states(void)
                                       {WANT_CLONE, 1, .system_id = OLD_SYSTEM},
                                       {WANT_CLONE, 2, .system_id = NEW_SYSTEM},
                                       {WANT_UPGRADE, 1, NEW_SYSTEM, is_back}};
-    states[0] = (struct state){.disk = {.root = row->root, .has_back = row->job == JOB_BACK},
-                               .record.job = {.kind = row->job, .system_id = row->job ? NEW_SYSTEM : 0}};
-    n_states = 1;
+    n_states = 0;
+    memset(last_with_disk, 0, sizeof last_with_disk);
+    remember(&(struct state){.disk = {.root = row->root, .has_back = row->job == JOB_BACK},
+                             .record.job = {.kind = row->job, .system_id = row->job ? NEW_SYSTEM : 0}});
     for (int i = 0; i < n_states; i++) {
         check_clone_order(states[i], OLD_SYSTEM);
         check_clone_order(states[i], NEW_SYSTEM);
