@@ -109,6 +109,7 @@ list_pages() { # server
         WHERE $OURS AND relkind = 'r'" app
 }
 # Writes go on, so a standby's page must lie between two readings of the primary's, and equal one that has its position.
+# From PostgreSQL 16 on, COPY extends a table by empty pages that are not WAL-logged. So a missing page counts as an empty one.
 pages_match() { # standby
     local wrong
     evidence="the pages of $1 cannot be compared"
@@ -116,7 +117,7 @@ pages_match() { # standby
         within 10 is_true "$1" "SELECT pg_last_wal_replay_lsn() >= '$committed'" >/dev/null &&
         list_pages "$1" >"$work/pages.standby" && list_pages "$P" >"$work/pages.after" || return 1
     wrong=$(awk -F'|' 'FNR == 1 { file++ } { at[file, $1] = $2; sum[file, $1] = $3 }
-        file == 3 && (1, $1) in at && !((2, $1) in at && at[1, $1] <= at[2, $1] && at[2, $1] <= $2 &&
+        file == 3 && (1, $1) in at && !(at[1, $1] <= at[2, $1] && at[2, $1] <= $2 &&
             (at[2, $1] != $2 || sum[2, $1] == $3)) { print $1 }' "$work"/pages.{before,standby,after})
     evidence="$(wc -l <<<"$wrong") pages of $1 differ from the primary's, such as ${wrong%%$'\n'*}"
     [ -z "$wrong" ]
