@@ -34,8 +34,8 @@ trap 'rm -rf "$repository"' EXIT
 chmod 755 "$repository"
 cp "$packages"/pgmesh*.deb "$repository/"
 rm -f "$repository"/*-dbgsym_*
-# Version 2.55 is the first that knows PostgreSQL 18.
-pgbackrest=$(apt-cache policy pgbackrest | sed -n 's/^ *Candidate: \([0-9]\)/\1/p')
+# Version 2.55 is the first that knows PostgreSQL 18. The image gets the newest in apt's sources, whatever is installed here.
+pgbackrest=$(apt-cache madison pgbackrest | awk '$NF == "Packages" && !found++ { print $3 }')
 if [ "$(printf '%s\n' "${versions[@]}" | sort -n | tail -n 1)" -gt 15 ] && dpkg --compare-versions "$pgbackrest" lt 2.55; then
     pgbackrest=$("$here/pgbackrest.sh" "${BUILDDIR:-build}/pgbackrest")
     cp "$pgbackrest" "$repository/"
@@ -58,8 +58,9 @@ add_postgresql() { # version
     fi
     command -v micromamba >/dev/null || fail "PostgreSQL $version is not available" "apt's sources have no postgresql-$version." \
         "Add the PostgreSQL project's apt repository, or install micromamba to get it from conda-forge."
+    # The package of version 16 does not name libxslt, which its extension xml2 needs.
     micromamba create --yes --quiet --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
-        --override-channels --channel conda-forge "postgresql=$version" >"$out/build.log" 2>&1 ||
+        --override-channels --channel conda-forge "postgresql=$version" libxslt >"$out/build.log" 2>&1 ||
         fail "could not get PostgreSQL $version from conda-forge" "$(grep . "$out/build.log" | tail -n 1)" 'Check the version.'
     rm -rf "$repository/$version"/{conda-meta,include,share/doc,share/man}
     chmod -R a+rX,go-w "$repository/$version"

@@ -31,9 +31,10 @@ if ! compgen -G "$out/pgbackrest_*.deb" >/dev/null; then
         fail 'could not get the source of pgBackRest' "$(grep . "$log" | tail -n 1)" 'Check that deb.debian.org is reachable.'
 
     # A newer GCC may come first on this system. Its warnings would stop this build, and no package owns its libraries.
+    # Without -d, dpkg-buildpackage would also demand a C++ compiler.
     debian_tools=(PATH=/usr/bin:/bin LD_LIBRARY_PATH="/usr/lib/$(dpkg-architecture -qDEB_BUILD_MULTIARCH)")
     if ! (cd "$work"/pgbackrest-*/ && env -u MAKEFLAGS -u MFLAGS -u MAKELEVEL -u CC -u CFLAGS -u LDFLAGS "${debian_tools[@]}" \
-        DEB_BUILD_OPTIONS='nocheck noautodbgsym' dpkg-buildpackage -us -uc --build=any) >>"$log" 2>&1; then
+        DEB_BUILD_OPTIONS='nocheck noautodbgsym' dpkg-buildpackage -us -uc -d --build=any) >>"$log" 2>&1; then
         tail -n 20 "$log" >&2
         fail 'could not build pgBackRest' 'dpkg-buildpackage failed, see above.' \
             "Add the PostgreSQL project's apt repository, which has a recent package."
