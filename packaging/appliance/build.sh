@@ -14,6 +14,7 @@
 set -euo pipefail
 umask 022 # The witness runs as a user of its own.
 cd "$(dirname "$0")/../.."
+export PATH=$PATH:/usr/sbin:/sbin # depmod and mke2fs, for a user who is not root
 bin=${PGMESH_BUILD:-build/default}
 out=${1:-build/appliance}
 here=packaging/appliance
