@@ -56,10 +56,15 @@ upgrade() { # log, host, options: typed there
 }
 says() { grep -qF -- "$2" "$work/log/upgrade-$1.txt"; } # log, words
 busy() { [ "$(field db1 '.members[] | select(.name == "db1") | .postgres')" = busy ]; }
-# pg_upgrade starts its servers with -b. This one runs for only a moment, which asking the agent could miss.
-its_server_runs() {
+# pg_upgrade starts its servers with -b. This one runs for only a moment, which the growing pauses of `await` could miss.
+await_its_server() { # process of the command
     local pid
-    read -r pid <"$work/db1/data/postmaster.pid" && grep -qzx -- -b "/proc/$pid/cmdline"
+    for _ in {1..10000}; do
+        read -r pid <"$work/db1/data/postmaster.pid" && grep -qzx -- -b "/proc/$pid/cmdline" && return
+        kill -0 "$1" || break
+        sleep 0.02
+    done
+    return 1
 } 2>/dev/null
 versions_in() { (cd "$work/$1-space/fast" && find . -name 'PG_*' -prune | sed 's/.*PG_\([0-9]*\)_.*/\1/' | sort -u | xargs); } # name
 all_run() { # major version
@@ -78,7 +83,7 @@ expect 'doctor finds that it would start again' grep -q 'can be restarted with' 
 
 upgrade killed db1 --to "$new" --root-key "$work/mesh/root.key" &
 asked=$!
-must 'pg_upgrade has started the present data' await 90 its_server_runs
+must 'pg_upgrade has started the present data' await_its_server "$asked"
 kill_agent db1
 must 'all serve again' await 90 whole 1
 kill "$asked" 2>/dev/null || :
