@@ -19,7 +19,7 @@ fail() { # error, detail, hint
 # The dependencies are named one by one to leave out conda-forge's glibc, which the compiler would prefer to the system's.
 download() { # directory
     local said
-    said=$(micromamba create --yes --quiet --prefix "$1" --override-channels --channel conda-forge --platform "$platform" --no-deps \
+    said=$(micromamba create --yes --prefix "$1" --override-channels --channel conda-forge --platform "$platform" --no-deps \
         {gcc_impl,libgcc-devel}_"$platform=16" {libgcc,libsanitizer,libstdcxx}=16 {binutils,ld}_impl_"$platform" zstd libzlib 2>&1) ||
         fail 'could not download GCC 16' "$(grep . <<<"$said" | tail -n 1)" 'Check that conda-forge is reachable.'
 

@@ -29,7 +29,7 @@ if [ ! -e "$prefix.complete" ] || [ ! -x "$prefix/bin/postgres" ]; then
     flock 9
     if [ ! -e "$prefix.complete" ] || [ ! -x "$prefix/bin/postgres" ]; then
         rm -rf "$prefix" "$prefix.complete"
-        said=$(with_network micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "postgresql=$version" 2>&1) ||
+        said=$(with_network micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge "postgresql=$version" 2>&1) ||
             fail "conda-forge did not deliver it: $(grep . <<<"$said" | tail -n 1)"
         touch "$prefix.complete"
     fi

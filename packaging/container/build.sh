@@ -59,7 +59,7 @@ add_postgresql() { # version
     command -v micromamba >/dev/null || fail "PostgreSQL $version is not available" "apt's sources have no postgresql-$version." \
         "Add the PostgreSQL project's apt repository, or install micromamba to get it from conda-forge."
     # The package of version 16 does not name libxslt, which its extension xml2 needs.
-    micromamba create --yes --quiet --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
+    micromamba create --yes --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
         --override-channels --channel conda-forge "postgresql=$version" libxslt >"$out/build.log" 2>&1 ||
         fail "could not get PostgreSQL $version from conda-forge" "$(grep . "$out/build.log" | tail -n 1)" 'Check the version.'
     rm -rf "$repository/$version"/{conda-meta,include,share/doc,share/man}

@@ -20,7 +20,7 @@ download() { # name, arguments of micromamba...
     command -v micromamba >/dev/null || fail 'could not find micromamba' \
         'The portable packages are built against glibc 2.34 from conda-forge.' 'Install micromamba, or build the packages for Debian with "make deb".'
     rm -rf "$prefix"
-    said=$(micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$@" 2>&1) ||
+    said=$(micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" 2>&1) ||
         fail "could not download $*" "$(grep . <<<"$said" | tail -n 1)" 'Check that conda-forge is reachable.'
     # The licenses stay in micromamba's cache, which may be cleaned at any time.
     jq -r '"\(.name) \(.extracted_package_dir)"' "$prefix"/conda-meta/*.json | while read -r name unpacked; do
