@@ -211,6 +211,7 @@ judge_whole() {
     said=$(for name in "$P" "$S"; do ask "$name" status; done)
     follow_hints "$said"
     follow_server_hints "$said"
+    make_room_for_clones "$said"
     demand whole "$((whole_seconds - 30))" is_whole
 }
 

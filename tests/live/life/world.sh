@@ -244,6 +244,17 @@ make_room_on_full_disks() {
         previous_bin='' # Without DATA.old, an upgrade cannot be rolled back.
     done
 }
+# The directories that were set aside since the last repair stay, because the judges have yet to read them.
+make_room_for_clones() { # status
+    local name
+    for name in $(databases); do
+        [[ $(tr -s ' \n' ' ' <<<"$1") == *"$name: waiting to retry: not enough disk space"* ]] || continue
+        say "  $name has no room for a clone; in MB: $(cd "$work/$name" && du -sm data data.* | xargs)"
+        find "$work/$name" -maxdepth 1 -regex '.*/data\.old[.0-9]*' ! -cnewer "$record" -exec rm -rf {} +
+        previous_bin=''
+        await 60 is_whole >/dev/null # pgmesh measures the free space again after at most a minute.
+    done
+}
 
 configure_witness_log() {
     [ "$disks" = 0 ] || disk wit1.data 400 "$work/wit1"
