@@ -53,6 +53,7 @@ step_pg_ctl() { # P or S, a shutdown mode or a command
     esac
     return 0 # pg_ctl may rightly give up waiting, or find that pgmesh was quicker.
 }
+step_timeline_archived() { expect 'the standby has archived its timeline' await 20 is_next_timeline_archived; }
 step_kill() { # P or S, signal
     local postmaster
     postmaster=$(postmaster_of "${!1}") || return 1

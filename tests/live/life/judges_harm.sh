@@ -141,12 +141,13 @@ has_skipped_timeline() {
 cannot_read_archive() {
     is_true "$P" "SELECT current_setting('restore_command') = '' AND current_setting('archive_command') NOT LIKE '%pgbackrest%'"
 }
-# A standby that is promoted by hand can archive its history file in the moment before it is killed.
-has_foreign_timeline() {
+is_next_timeline_archived() {
     local next
     next=$(sql "$P" "SELECT lpad(upper(to_hex($TIMELINE_SQL + 1)), 8, '0')") || return 1
-    grep -qs ' promoted_by_hand ' "$work"/log/db*.log && find "$work/repository/" -name "$next.history*" | grep -q .
+    find "$work/repository/" -name "$next.history*" | grep -q .
 }
+# A standby that is promoted by hand can archive its history file in the moment before it is killed.
+has_foreign_timeline() { grep -qs ' promoted_by_hand ' "$work"/log/db*.log && is_next_timeline_archived; }
 # Some findings are true of a repaired cluster. Each is excused only while PostgreSQL or the disk confirms it.
 is_true_of_cluster() { # finding
     case $1 in
