@@ -90,13 +90,10 @@ describe_image() { # digest of the layer
             else error("release.sh does not know the instruction \(.word) of the Containerfile") end] | add}' build/image/Containerfile
 }
 
-list_image() { # name, major version
+list_image() { # name
     tar -C build/image -xf build/image/root.tar ./var/lib/dpkg/status
-    dpkg-query --admindir=build/image/var/lib/dpkg -W -f "$1"'\t${Package}\t${Version}\t-\tDebian\n' >build/image/components
-    grep -q "	postgresql-$2	" build/image/components ||
-        micromamba create --dry-run --json --yes --prefix "$PWD/build/image/none" --override-channels --channel conda-forge "postgresql=$2" |
-        jq -r --arg name "$1" '.actions.LINK[] | [$name, .name, "\(.version)-\(.build)", .license, "conda-forge"] | @tsv' >>"$components"
-    cat build/image/components >>"$components"
+    dpkg-query --admindir=build/image/var/lib/dpkg -W -f "$1"'\t${Package}\t${Version}\t-\tDebian\n' >>"$components"
+    sed "s/.*/$1\t&\tconda-forge/" build/image/conda-forge.tsv >>"$components"
 }
 
 build_image() { # major version
@@ -108,7 +105,7 @@ build_image() { # major version
     # Debian has the headers of one version only. The portable commit library needs nothing but libc.
     compgen -G "build/deb/pgmesh-pg$1_*" >/dev/null || cp build/portable/deb/"pgmesh-pg$1"_*.deb build/image-packages/
     PG=$1 WITH='' packaging/container/build.sh build/image build/image-packages >/dev/null
-    list_image "$name" "$1"
+    list_image "$name"
     describe_image "$(sha256sum <build/image/root.tar | cut -d ' ' -f 1)" >build/image/config
     gzip -n build/image/root.tar
     config=$(add_blob build/image/config config.v1+json)

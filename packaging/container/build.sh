@@ -10,6 +10,7 @@
 #     root.tar         Debian 12 with PostgreSQL, pgBackRest and our packages
 #     Containerfile    makes it an image
 #     compose.yaml     a cluster of three
+#     conda-forge.tsv  the name, version and license of each package in root.tar that dpkg does not know
 #
 # No key and no password is in it.
 set -euo pipefail
@@ -45,6 +46,7 @@ fi
 include=(systemd-standalone-sysusers systemd-standalone-tmpfiles libnss-cache ca-certificates curl jq pgbackrest
     pgmesh-node pgmesh-witness pgmesh-http pgmesh-hosts pgmesh "${extra[@]}")
 hooks=()
+: >"$repository/conda-forge.tsv"
 add_postgresql() { # version
     local version=$1
     if ls "$packages/pgmesh-pg${version}_"*.deb >/dev/null 2>&1; then
@@ -62,6 +64,7 @@ add_postgresql() { # version
     micromamba create --yes --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
         --override-channels --channel conda-forge "postgresql=$version" libxslt >"$out/build.log" 2>&1 ||
         fail "could not get PostgreSQL $version from conda-forge" "$(grep . "$out/build.log" | tail -n 1)" 'Check the version.'
+    jq -r '[.name, "\(.version)-\(.build)", .license] | @tsv' "$repository/$version"/conda-meta/*.json >>"$repository/conda-forge.tsv"
     rm -rf "$repository/$version"/{conda-meta,include,share/doc,share/man}
     chmod -R a+rX,go-w "$repository/$version"
     include+=(postgresql-common) # its wrappers find psql and the other clients
@@ -96,5 +99,5 @@ mmdebstrap --format=tar --variant=minbase \
     bookworm "$out/root.tar.new" "${sources[@]}" "deb [trusted=yes] copy:$repository ./" >"$out/build.log" 2>&1 ||
     { tail -n 10 "$out/build.log" >&2; rm -f "$out/root.tar.new"; fail "could not build the root file system from Debian's packages" 'mmdebstrap failed, see above.' "Check that apt's sources are reachable."; }
 mv "$out/root.tar.new" "$out/root.tar"
-cp "$here/Containerfile" "$here/compose.yaml" "$out/"
+cp "$here/Containerfile" "$here/compose.yaml" "$repository/conda-forge.tsv" "$out/"
 printf 'Created root.tar (%d MiB). To build the image, run: podman build -t pgmesh %s\n' $(($(stat -c %s "$out/root.tar") >> 20)) "${out#"$PWD/"}"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # `make release-test`: builds a release of the last commit twice, compares the two, and opens it with the tools of its users.
 #
-#     [IMAGES=17] tests/packages/test-release.sh     needs root, micromamba, and packaging/install-deps.sh release and container
+#     [IMAGES=16] tests/packages/test-release.sh     needs root, micromamba, and packaging/install-deps.sh release and container
 # shellcheck source=tests/packages/lib.sh
 . "$(dirname "$0")/lib.sh"
 require_isolation "$@"
@@ -10,7 +10,7 @@ command -v micromamba >/dev/null || { skip release 'micromamba is not installed'
 version=$(git show HEAD:Makefile | sed -n 's/^VERSION *:= *//p')
 url=https://packages.example.org/pgmesh
 scratch=$(mktemp -d /var/tmp/pgmesh-release.XXXXXX)
-export GNUPGHOME=$scratch/gnupg REPO_KEY=release@example.org IMAGES=${IMAGES:-17}
+export GNUPGHOME=$scratch/gnupg REPO_KEY=release@example.org IMAGES=${IMAGES:-16}
 trap 'gpgconf --kill gpg-agent; rm -rf "$scratch"' EXIT
 chmod 755 "$scratch"
 mkdir -m 700 "$GNUPGHOME"
@@ -31,6 +31,9 @@ has_all_checksums() {
 podman() { command podman --root "$scratch/podman" --runroot "$scratch/podman-run" --storage-driver vfs "$@"; }
 # The loader needs /proc to find the libraries of conda-forge's PostgreSQL.
 in_image() { unshare --mount --pid --fork --root="$1" --mount-proc "${@:2}"; } # root, command...
+list_missing_libraries() { # root, major version
+    in_image "$1" sh -c "ldd /usr/lib/postgresql/$2/lib/*.so 2>/dev/null" | grep 'not found' | sort -u
+}
 check_image() { # major version
     local name=pgmesh-$version-pg$1.oci.tar id root
     must "podman loads the image for PostgreSQL $1" quietly podman load --quiet --input "$first/$name"
@@ -40,7 +43,11 @@ check_image() { # major version
     expect 'its pgmesh is of this version' grep -qF " $version" <<<"$(in_image "$root" pgmesh-node --version)"
     expect 'its PostgreSQL starts' grep -qF ") $1." <<<"$(in_image "$root" "/usr/lib/postgresql/$1/bin/postgres" --version)"
     expect 'it has the commit library' [ -s "$root/usr/lib/postgresql/$1/lib/pgmesh_commit.so" ]
+    expect 'its extensions find their libraries' empty "$(list_missing_libraries "$root" "$1")"
+    [ "$1" = 15 ] || expect 'its pgBackRest knows this PostgreSQL' \
+        dpkg --compare-versions "$(in_image "$root" pgbackrest version | cut -d ' ' -f 2)" ge 2.55
     expect 'its pgBackRest is listed' lists_component "$name" pgbackrest
+    expect 'so is the library of the extension xml2' lists_component "$name" 'libxslt[0-9.]*'
     quietly podman image unmount "$id"
 }
 
