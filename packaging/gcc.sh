@@ -21,7 +21,7 @@ download() { # directory
     local said
     said=$(micromamba create --yes --prefix "$1" --override-channels --channel conda-forge --platform "$platform" --no-deps \
         {gcc_impl,libgcc-devel}_"$platform=16" {libgcc,libsanitizer,libstdcxx}=16 {binutils,ld}_impl_"$platform" zstd libzlib 2>&1) ||
-        fail 'could not download GCC 16' "$(grep . <<<"$said" | tail -n 1)" 'Check that conda-forge is reachable.'
+        fail 'could not download GCC 16' "$(grep -iwm 1 error <<<"$said")" 'Check that conda-forge is reachable.'
 
     # This file would make every program look for its libraries in the compiler's directory.
     rm -f "$1/lib/gcc/$triplet"/*/specs

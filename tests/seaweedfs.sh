@@ -21,7 +21,7 @@ if [ ! -e "$prefix.complete" ] || [ ! -x "$prefix/bin/weed" ]; then
     if [ ! -e "$prefix.complete" ] || [ ! -x "$prefix/bin/weed" ]; then
         rm -rf "$prefix" "$prefix.complete"
         said=$(with_network micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge seaweedfs 2>&1) ||
-            fail "conda-forge did not deliver it: $(grep . <<<"$said" | tail -n 1)"
+            fail "conda-forge did not deliver it: $(grep -iwm 1 error <<<"$said")"
         touch "$prefix.complete"
     fi
 fi

@@ -35,8 +35,12 @@ trap 'rm -rf "$repository"' EXIT
 chmod 755 "$repository"
 cp "$packages"/pgmesh*.deb "$repository/"
 rm -f "$repository"/*-dbgsym_*
-# Version 2.55 is the first that knows PostgreSQL 18. The image gets the newest in apt's sources, whatever is installed here.
-pgbackrest=$(apt-cache madison pgbackrest | awk '$NF == "Packages" && !found++ { print $3 }')
+
+# The image gets the newest version in apt's sources, whatever is installed here.
+find_offered_version() { apt-cache madison "$1" 2>/dev/null | awk '$NF == "Packages" && !found++ { print $3 }'; } # package
+
+# Version 2.55 is the first that knows PostgreSQL 18.
+pgbackrest=$(find_offered_version pgbackrest)
 if [ "$(printf '%s\n' "${versions[@]}" | sort -n | tail -n 1)" -gt 15 ] && dpkg --compare-versions "$pgbackrest" lt 2.55; then
     pgbackrest=$("$here/pgbackrest.sh" "${BUILDDIR:-build}/pgbackrest")
     cp "$pgbackrest" "$repository/"
@@ -54,7 +58,7 @@ add_postgresql() { # version
     else
         echo "container: WARNING:  the image will have no commit library, because postgresql-server-dev-$version is not installed" >&2
     fi
-    if apt-cache show "postgresql-$version" 2>/dev/null | grep '^Package:' >/dev/null; then
+    if [ -n "$(find_offered_version "postgresql-$version")" ]; then
         include+=("postgresql-$version")
         return
     fi
@@ -63,7 +67,8 @@ add_postgresql() { # version
     # The package of version 16 does not name libxslt, which its extension xml2 needs.
     micromamba create --yes --prefix "$repository/$version" --relocate-prefix "/usr/lib/postgresql/$version" --always-copy \
         --override-channels --channel conda-forge "postgresql=$version" libxslt >"$out/build.log" 2>&1 ||
-        fail "could not get PostgreSQL $version from conda-forge" "$(grep . "$out/build.log" | tail -n 1)" 'Check the version.'
+        fail "could not get PostgreSQL $version from conda-forge" "$(grep -iwm 1 error "$out/build.log")" \
+            "Check the version, and that conda-forge is reachable. The whole log is in $out/build.log."
     jq -r '[.name, "\(.version)-\(.build)", .license] | @tsv' "$repository/$version"/conda-meta/*.json >>"$repository/conda-forge.tsv"
     rm -rf "$repository/$version"/{conda-meta,include,share/doc,share/man}
     chmod -R a+rX,go-w "$repository/$version"

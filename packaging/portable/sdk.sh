@@ -21,7 +21,7 @@ download() { # name, arguments of micromamba...
         'The portable packages are built against glibc 2.34 from conda-forge.' 'Install micromamba, or build the packages for Debian with "make deb".'
     rm -rf "$prefix"
     said=$(micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge "$@" 2>&1) ||
-        fail "could not download $*" "$(grep . <<<"$said" | tail -n 1)" 'Check that conda-forge is reachable.'
+        fail "could not download $*" "$(grep -iwm 1 error <<<"$said")" 'Check that conda-forge is reachable.'
     # The licenses stay in micromamba's cache, which may be cleaned at any time.
     jq -r '"\(.name) \(.extracted_package_dir)"' "$prefix"/conda-meta/*.json | while read -r name unpacked; do
         [ ! -d "$unpacked/info/licenses" ] || cp -R "$unpacked/info/licenses" "$prefix/conda-meta/$name.licenses"
