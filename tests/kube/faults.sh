@@ -97,10 +97,13 @@ test_node_drained_no_dns() { drain_primary dns; }
 
 has_crashed() { [ "$(pod_field "$1" '.status.containerStatuses[?(@.name=="member")].restartCount' 2>/dev/null)" -gt 1 ] 2>/dev/null; } # member
 # The entry point finds no programs, so the first pod that the Job replaces keeps crashing. Sets "$broken" to its member.
+# The Job must get that far before its time is up, however busy the machine is.
 break_standby() {
+    local seconds
+    seconds=$((30 * $("$LIVE_ROOT/tests/lib/patience.sh") / 100))
     broken=$(database_members | grep -vx "$(primary)")
     expect 'an upgrade whose pods crash fails' \
-        eval '! change_values --set "database.env[0].name=PATH,database.env[0].value=/none,upgrade.timeoutSeconds=30" >/dev/null'
+        eval "! change_values --set 'database.env[0].name=PATH,database.env[0].value=/none,upgrade.timeoutSeconds=$seconds' >/dev/null"
     must 'the standby keeps crashing' await 120 has_crashed "$broken"
 }
 test_node_drained_broken() {
