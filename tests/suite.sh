@@ -2,7 +2,7 @@
 # The live tests beside another PostgreSQL than this system's.
 #
 #   tests/suite.sh RELEASE [COMMAND...]   a release of Debian (trixie, forky) with its own libraries and PostgreSQL
-#   tests/suite.sh RELEASE --short        there, only the build, the demo, and one backup with a rebuild
+#   tests/suite.sh RELEASE --short        there, only the build, the demo, the HTTP server, and one backup with a rebuild
 #   tests/suite.sh RELEASE --build        there, only the build
 #   tests/suite.sh VERSION [COMMAND...]   a PostgreSQL of that major version (16) on this system (tests/postgresql.sh)
 #
@@ -71,7 +71,8 @@ release_suite() { # [command...]
     step 'what it needs is installed' packaging/install-deps.sh live &&
         step 'it builds without a warning' make -j"$(getconf _NPROCESSORS_ONLN)" all live-build &&
         [ "$part" != build ] && step 'make demo' make demo &&
-        { inside LIVE_RETRY="${LIVE_RETRY:-0}" tests/live/run.sh "${tests[@]}" || failed=1; }
+        { inside LIVE_RETRY="${LIVE_RETRY:-0}" tests/live/run.sh "${tests[@]}" || failed=1; } &&
+        { inside tests/cli/run.sh http || failed=1; }
 
     [ "$suite" = trixie ] && [ "$part" = all ] || return 0
     step 'Barman and OpenSSH are installed' env DEBIAN_FRONTEND=noninteractive apt-get -qq install --yes --no-install-recommends barman barman-cli openssh-server &&

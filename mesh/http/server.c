@@ -388,10 +388,14 @@ static void accept_from(struct server *s, int listening)
         if (!make_room(s)) {
             s->http->counters.turned_away++;
             close(fd);
-        } else {
-            MHD_add_connection(s->daemon, fd, (struct sockaddr *)&address,
-                               size); /* closes it when it cannot */
+            continue;
         }
+
+        /* Version 1.0 of the library only queues the connection, which must count before the next is accepted. */
+        int guests_before = s->guests.n;
+        MHD_add_connection(s->daemon, fd, (struct sockaddr *)&address, size); /* closes it when it cannot */
+        if (s->guests.n == guests_before)
+            MHD_run(s->daemon);
     }
 }
 

@@ -282,6 +282,8 @@ for i in $(seq 400); do
 done
 for i in 1 2 3 4 5; do is "slow clients keep nobody out ($i)" 200 "$url/liveness"; done
 is 'a health check is answered meanwhile' 200 "$url/health"
+verdict 'the old ones have made room for every new one' \
+    [ "$(curl -s "$url/metrics" | awk '/^pgmesh_http_refused.*"(evicted|late)"/ { n += $2 } END { print n }')" -ge $((400 - 256)) ]
 for fd in "${slow[@]}"; do exec {fd}>&-; done
 after=$(memory)
 verdict "memory stays flat ($before kB, $after kB)" [ "$after" -lt $((before + 16384)) ]
