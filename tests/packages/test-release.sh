@@ -31,8 +31,10 @@ has_all_checksums() {
 podman() { command podman --root "$scratch/podman" --runroot "$scratch/podman-run" --storage-driver vfs "$@"; }
 # The loader needs /proc to find the libraries of conda-forge's PostgreSQL.
 in_image() { unshare --mount --pid --fork --root="$1" --mount-proc "${@:2}"; } # root, command...
-list_missing_libraries() { # root, major version
-    in_image "$1" sh -c "ldd /usr/lib/postgresql/$2/lib/*.so 2>/dev/null" | grep 'not found' | sort -u
+finds_all_libraries() { # root, major version
+    local listing
+    listing=$(in_image "$1" sh -c "ldd /usr/lib/postgresql/$2/lib/*.so 2>/dev/null") || :
+    grep -q 'libxslt.* => /' <<<"$listing" && empty "$(grep 'not found' <<<"$listing" | sort -u)"
 }
 check_image() { # major version
     local name=pgmesh-$version-pg$1.oci.tar id root
@@ -43,7 +45,7 @@ check_image() { # major version
     expect 'its pgmesh is of this version' grep -qF " $version" <<<"$(in_image "$root" pgmesh-node --version)"
     expect 'its PostgreSQL starts' grep -qF ") $1." <<<"$(in_image "$root" "/usr/lib/postgresql/$1/bin/postgres" --version)"
     expect 'it has the commit library' [ -s "$root/usr/lib/postgresql/$1/lib/pgmesh_commit.so" ]
-    expect 'its extensions find their libraries' empty "$(list_missing_libraries "$root" "$1")"
+    expect 'its extensions find their libraries' finds_all_libraries "$root" "$1"
     [ "$1" = 15 ] || expect 'its pgBackRest knows this PostgreSQL' \
         dpkg --compare-versions "$(in_image "$root" pgbackrest version | cut -d ' ' -f 2)" ge 2.55
     expect 'its pgBackRest is listed' lists_component "$name" pgbackrest
