@@ -85,7 +85,9 @@ statuses() { # of every running member
         [ -z "${PID[$name]:-}" ] || status "$name"
     done
 }
-read_view() { awk -v question="$1" "${@:2}" -f "$LIVE_ROOT/tests/live/lib/view.awk"; } # question, [-v NAME=VALUE]
+# Some packages make gawk the system's awk, and it needs twice as long for this.
+VIEW_AWK=$(command -v mawk || echo awk)
+read_view() { "$VIEW_AWK" -v question="$1" "${@:2}" -f "$LIVE_ROOT/tests/live/lib/view.awk"; } # question, [-v NAME=VALUE]
 primary() { statuses | read_view primary || :; } # the ready primary as the running members see it, or nothing
 term() { statuses | read_view term || :; }       # the highest that anybody knows
 other_than() { # name: another database
