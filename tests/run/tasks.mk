@@ -106,6 +106,7 @@ release-test: ## builds a release twice, compares the bytes, and opens it with p
 
 packages-check: ## builds the packages, reads and installs them in a clean root
 	$(Q)packaging/install-deps.sh repo
+	$(Q)tests/packages/test-container-sources.sh
 	$(Q)tests/packages/test-packages.sh
 
 packages-test: ## boots hosts with systemd: install, upgrade under writes, purge, adopt; and the rpm as far as Debian can
