@@ -38,7 +38,7 @@ rm -f "$repository"/*-dbgsym_*
 
 # mmdebstrap downloads its own package lists, and knows neither this host's packages nor its pins. We must see what it will see.
 mkdir -p "$repository/apt/partial"
-apt=(-o "Dir::State::Lists=$repository/apt" -o "Dir::Cache=$repository/apt" -o Dir::State::status=/dev/null
+apt=(-o "Dir::State::Lists=$repository/apt" -o "Dir::Cache=$repository/apt" -o Dir::State::status=/dev/null -o APT::Default-Release=
     -o Dir::Etc::Preferences=/dev/null -o Dir::Etc::PreferencesParts=/dev/null -o "APT::Architectures=$(dpkg --print-architecture)")
 apt-get "${apt[@]}" update --error-on=any >"$out/build.log" 2>&1 ||
     fail "could not read apt's sources" "$(sed -n '/^E: /{s///p;q}' "$out/build.log")" 'Correct them, so that apt-get update succeeds.'
@@ -108,7 +108,7 @@ mmdebstrap --format=tar --variant=minbase \
     --customize-hook='rm -f "$1"/etc/hostname "$1"/etc/resolv.conf "$1"/etc/ssl/private/* "$1"/etc/ssl/certs/ssl-cert-snakeoil.pem "$1"/var/cache/ldconfig/aux-cache "$1"/etc/apt/sources.list.d/*' \
     --customize-hook='printf "deb http://deb.debian.org/debian%s main\n" " bookworm" "-security bookworm-security" >"$1/etc/apt/sources.list"' \
     bookworm "$out/root.tar.new" "${sources[@]}" "deb [trusted=yes] copy:$repository ./" >"$out/build.log" 2>&1 ||
-    { tail -n 10 "$out/build.log" >&2; rm -f "$out/root.tar.new"; fail "could not build the root file system from Debian's packages" 'mmdebstrap failed, see above.' "Check that apt's sources are those of Debian 12, and have every package in WITH."; }
+    { tail -n 10 "$out/build.log" >&2; rm -f "$out/root.tar.new"; fail "could not build the root file system from Debian's packages" 'mmdebstrap failed, see above.' "Check that apt's sources are reachable, are those of Debian 12, and have every package in WITH."; }
 mv "$out/root.tar.new" "$out/root.tar"
 cp "$here/Containerfile" "$here/compose.yaml" "$repository/conda-forge.tsv" "$out/"
 printf 'Created root.tar (%d MiB). To build the image, run: podman build -t pgmesh %s\n' $(($(stat -c %s "$out/root.tar") >> 20)) "${out#"$PWD/"}"

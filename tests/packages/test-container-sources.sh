@@ -45,19 +45,24 @@ mkdir -p "$4/conda-meta" && echo '{"name": "postgresql", "version": "17", "build
 END
 chmod +x "$scratch"/bin/*
 
-# This host has never run apt-get update, like a fresh container.
+# This host has never run apt-get update, like a fresh container. What it has installed or prefers must not count.
 cat >"$APT_CONFIG" <<END
 Dir::Etc::SourceList "$scratch/sources.list";
 Dir::Etc::SourceParts "/dev/null";
 Dir::Etc::Parts "/dev/null";
+Dir::Etc::Preferences "$scratch/pins";
+Dir::State::status "$scratch/status";
 Dir::State::Lists "$scratch/lists";
 Dir::Cache "$scratch/lists";
+APT::Default-Release "backports";
 END
+printf 'Package: postgresql-15\nPin: version *\nPin-Priority: -1\n' >"$scratch/pins"
+printf 'Package: postgresql-17\nStatus: install ok installed\nVersion: 17.1\nArchitecture: all\n' >"$scratch/status"
 make_package "$scratch/deb" pgmesh-node 1
 make_package "$scratch/pgbackrest" pgbackrest 2.55
 make_source debian 'Origin: debian' postgresql-15=15.1 pgbackrest=2.45
 make_source project 'Origin: project' postgresql-17=17.1 pgbackrest=2.56
-make_source backports 'NotAutomatic: yes' pgbackrest=2.56
+make_source backports $'Suite: backports\nNotAutomatic: yes' pgbackrest=2.56
 
 use_sources debian
 expect 'container sources: PostgreSQL 15 comes from apt, although the host has no package lists' takes_from_apt 15
@@ -75,4 +80,5 @@ expect 'container sources: for pgBackRest too' not has_own_pgbackrest
 echo 'deb copy:/nowhere -pgdg' >>"$scratch/sources.list"
 expect 'container sources: a malformed source is refused' not build 15
 expect 'container sources: with the reason' grep -q '^DETAIL: .*Malformed entry' "$scratch/said"
+expect "container sources: the host's lists are untouched" empty "$(ls "$scratch/lists")"
 exit "$failed"
